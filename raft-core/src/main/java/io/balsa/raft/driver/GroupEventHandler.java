@@ -316,8 +316,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     if (status.quiescent() && !publishedStatus.current().quiescent()) {
       context.log().cache().evictPersisted();
     }
-    if (status.participation() == Participation.REMOVED
-        && publishedStatus.current().participation() != Participation.REMOVED) {
+    if (hasNothingLeftToApply(status) && !hasNothingLeftToApply(publishedStatus.current())) {
       applier.abandonRequests();
     }
     context.log().cache().markReplicated(replicatedIndex(status));
@@ -330,6 +329,15 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
                 context.reads().nextDeadline()));
+  }
+
+  /**
+   * Returns whether this node was removed, and has submitted its last entry to the applier. The other voters may commit
+   * entries before they are durable on this node, which applies them only afterwards.
+   */
+  private static boolean hasNothingLeftToApply(CoreStatus status) {
+    return status.participation() == Participation.REMOVED
+        && status.persistedIndex() >= status.commitIndex();
   }
 
   private void updatePeers(CoreStatus status) {

@@ -9,9 +9,11 @@ import io.balsa.raft.driver.TestCluster.Member;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,6 +59,29 @@ final class RemovedMemberTest {
     remove(leader);
     awaitRemoved(leader);
     assertRequestsFail(leader);
+  }
+
+  /** The other voters can commit the removal before it is durable on the leader, which applies it only afterwards. */
+  @Test
+  void removedLeaderWithSlowDiskReportsCommittedRequests() {
+    // A disk that stalls for an election timeout would cause a leadership transfer.
+    RaftConfig patient = TestCluster.config().electionTimeout(Duration.ofSeconds(3)).build();
+    try (TestCluster slow = new TestCluster(patient, ListMachine::new)) {
+      Member leader = slow.leader();
+      slow.commit(leader, "before");
+      leader.logStore.stall();
+      CompletableFuture<Outcome<String>> command = leader.node.propose(Bytes.utf8("last"));
+      CompletableFuture<Outcome<Membership>> removal = leader.node.removeMember(leader.id);
+      try {
+        slow.await(
+            "the removal", () -> leader.node.status().participation() == Participation.REMOVED);
+      } finally {
+        leader.logStore.resume();
+      }
+
+      assertThat(command.join()).isInstanceOf(Outcome.Committed.class);
+      assertThat(removal.join()).isInstanceOf(Outcome.Committed.class);
+    }
   }
 
   @Test
