@@ -128,8 +128,8 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Starts the host. If the transport can't start, the transport and the stores are closed.
      *
-     * @throws io.balsa.raft.model.InvalidConfigException if the transport or a store wasn't set, or if the transport
-     *     can't listen
+     * @throws io.balsa.raft.model.InvalidConfigException if the transport or a store wasn't set, if the log belongs
+     *     to a node with another id, or if the transport can't listen
      */
     public RaftHost start() {
       return new RaftHost(

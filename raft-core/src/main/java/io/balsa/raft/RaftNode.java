@@ -505,8 +505,8 @@ public final class RaftNode<R> implements AutoCloseable {
     /**
      * Starts the host and recovers the node. On failure, closes the transport and the stores.
      *
-     * @throws io.balsa.raft.model.InvalidConfigException if the transport or a store wasn't set, or if the transport
-     *     can't listen
+     * @throws io.balsa.raft.model.InvalidConfigException if the transport or a store wasn't set, if the log belongs
+     *     to a node with another id, or if the transport can't listen
      * @throws io.balsa.raft.model.StorageException if the node can't be recovered
      */
     public RaftNode<R> start() {

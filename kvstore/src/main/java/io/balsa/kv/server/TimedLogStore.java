@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
@@ -15,6 +16,11 @@ import java.util.function.LongConsumer;
  * @param writeNanos receives the durations on the log writer thread, and must not block
  */
 record TimedLogStore(LogStore log, LongConsumer writeNanos) implements LogStore {
+
+  @Override
+  public void claim(NodeId node) {
+log.claim(node);
+  }
 
   @Override
   public RestoredState open(GroupId group) {

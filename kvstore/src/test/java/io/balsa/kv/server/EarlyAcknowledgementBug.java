@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
@@ -24,6 +25,11 @@ final class EarlyAcknowledgementBug implements LogStore {
 
   EarlyAcknowledgementBug(LogStore store) {
     this.store = store;
+  }
+
+  @Override
+  public void claim(NodeId node) {
+store.claim(node);
   }
 
   @Override

@@ -122,7 +122,8 @@ public final class HostDriver implements AutoCloseable {
    * Starts the threads and the transport. The host takes ownership of the transport and the stores, and closes them
    * even if this method throws an exception.
    *
-   * @throws io.balsa.raft.model.InvalidConfigException if the transport can't listen
+   * @throws io.balsa.raft.model.InvalidConfigException if the log belongs to another node, or if the transport can't
+   *     listen
    */
   public static HostDriver start(
       NodeId self,
@@ -133,6 +134,7 @@ public final class HostDriver implements AutoCloseable {
     HostDriver host = new HostDriver(self, config, transport, logStore, snapshotStore);
     host.threads.forEach(Thread::start);
     try {
+      logStore.claim(self);
       transport.start(host.new InboundHandler());
     } catch (RuntimeException | Error e) {
       host.close();

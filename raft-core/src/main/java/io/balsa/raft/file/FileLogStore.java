@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.log.SegmentedLog;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -38,6 +39,11 @@ public final class FileLogStore implements LogStore {
    */
   public static FileLogStore at(Path directory, long segmentBytes) {
     return new FileLogStore(SegmentedLog.on(Disk.ofSystem(), directory, segmentBytes));
+  }
+
+  @Override
+  public void claim(NodeId node) {
+    log.claim(node);
   }
 
   @Override

@@ -6,8 +6,10 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory log store with a simulated disk. The disk outlives the store, but not the process.
@@ -31,6 +34,9 @@ public final class MemoryLogStore implements LogStore {
   /** The data that survives a simulated crash. All access is synchronized on this object. */
   private static final class Disk {
     private final Map<GroupId, Log> logs = new TreeMap<>();
+
+    /** The node that has claimed the log. */
+    private @Nullable NodeId node;
 
     /** The only store that may use this disk. */
     private MemoryLogStore owner;
@@ -60,6 +66,18 @@ public final class MemoryLogStore implements LogStore {
       closed = true;
       disk.owner = new MemoryLogStore(disk);
       return disk.owner;
+    }
+  }
+
+  @Override
+  public void claim(NodeId node) {
+    synchronized (disk) {
+      checkUsable();
+      if (disk.node != null && !disk.node.equals(node)) {
+        throw new InvalidConfigException(
+            "the log belongs to node " + disk.node + ", so " + node + " can't use it");
+      }
+      disk.node = node;
     }
   }
 

@@ -2,6 +2,8 @@ package io.balsa.raft.spi;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -16,6 +18,18 @@ import java.util.List;
  * node stops and calls only {@link #close}.
  */
 public interface LogStore extends AutoCloseable {
+
+  /**
+   * Ties the store to a node, or checks that it belongs to this node. A node with the log of another one could vote
+   * twice in a term, and would lack entries that it has acknowledged.
+   *
+   * <p>Called once at each start of the host, before any other method. The first call in the life of the store must
+   * record the id, which must be durable on return.
+   *
+   * @throws InvalidConfigException if the store belongs to another node; the store then keeps its owner
+   * @throws StorageException if the id can't be read or written
+   */
+  void claim(NodeId node);
 
   /**
    * Recovers the log and the hard state of a group.

@@ -2,6 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -56,6 +57,11 @@ final class FaultyLogStore implements LogStore {
 
   boolean calledAfterFailure() {
     return calledAfterFailure;
+  }
+
+  @Override
+  public void claim(NodeId node) {
+    store.claim(node);
   }
 
   @Override

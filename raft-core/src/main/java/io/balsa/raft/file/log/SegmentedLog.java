@@ -1,9 +1,11 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.OwnerFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -27,6 +29,7 @@ public final class SegmentedLog implements LogStore {
    *
    *   store                  format and id of this log; every checksum covers the id (StoreFormatFile)
    *   lock                   locked while the log is open
+   *   owner                  the node that uses this log (OwnerFile)
    *   tail                   the position up to which the log is durable (TailMark)
    *   0000000000000001.log   segments, in order (Segment, RecordFrame, RecordBody, EntryLayout)
    *   0000000000000002.log
@@ -109,6 +112,12 @@ public final class SegmentedLog implements LogStore {
       opening.detach();
       return opened;
     }
+  }
+
+  @Override
+  public void claim(NodeId node) {
+    checkUsable();
+    OwnerFile.claim(directory.disk(), directory.path(), node);
   }
 
   @Override

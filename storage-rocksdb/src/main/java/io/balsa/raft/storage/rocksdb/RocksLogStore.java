@@ -2,11 +2,13 @@ package io.balsa.raft.storage.rocksdb;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.OwnerFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -89,6 +91,12 @@ public final class RocksLogStore implements LogStore {
       database.close();
       throw e;
     }
+  }
+
+  @Override
+  public void claim(NodeId node) {
+    checkUsable();
+    OwnerFile.claim(Disk.ofSystem(), Path.of(db.getName()), node);
   }
 
   @Override

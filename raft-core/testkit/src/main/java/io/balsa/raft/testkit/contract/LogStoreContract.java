@@ -1,12 +1,14 @@
 package io.balsa.raft.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
@@ -67,6 +69,17 @@ public abstract class LogStoreContract {
   void newGroupIsEmpty() {
     assertThat(store.open(GROUP)).isEqualTo(RestoredState.empty(1));
     assertThat(read(1, 10)).isEmpty();
+  }
+
+  @Test
+  void storeBelongsToTheFirstNodeThatClaimsIt() throws Exception {
+    store.claim(NodeId.of("first"));
+    store = reopen(store);
+    assertThatThrownBy(() -> store.claim(NodeId.of("second")))
+        .isInstanceOf(InvalidConfigException.class)
+        .hasMessageContainingAll("first", "second");
+    store = reopen(store);
+    store.claim(NodeId.of("first"));
   }
 
   @Test
