@@ -4,6 +4,7 @@ import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.message.Message.ProposeRequest;
+import io.balsa.raft.message.Message.ReadIndexRequest;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -53,6 +54,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final SnapshotReceiver snapshotReceiver;
   private final PendingTransfers transfers;
   private final MemberKindCheck kindCheck;
+  private final LostDiskLog lostDisks;
   private final ForwardedChanges forwardedChanges = new ForwardedChanges();
   private final PublishedStatus publishedStatus;
 
@@ -110,6 +112,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.snapshotReceiver = new SnapshotReceiver(context);
     this.appends = new AppendSender(context);
     this.kindCheck = new MemberKindCheck(context);
+    this.lostDisks = new LostDiskLog(context);
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
     this.publishedStatus = publishedStatus;
     this.durableTerm = durableTerm;
@@ -247,6 +250,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       snapshotSender.onResponse(from, response);
     } else if (!receiveForwardedChange(from, message, now)) {
       kindCheck.onMessage(message);
+      if (message instanceof ReadIndexRequest request && request.isFromBlankNode()) {
+        lostDisks.onBlankNode(from, publishedStatus.current(), now);
+      }
       step(new Input.Received(from, message), now);
     }
   }

@@ -204,6 +204,10 @@ public sealed interface Message {
    * negative id means that the sender has a blank disk and asks to be admitted as a learner.
    */
   record ReadIndexRequest(long term, long readId) implements Message {
+    public boolean isFromBlankNode() {
+      return readId < 0;
+    }
+
     @Override
     public <T> T accept(Visitor<T> visitor) {
       return visitor.onReadIndexRequest(this);

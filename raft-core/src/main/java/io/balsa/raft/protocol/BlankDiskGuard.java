@@ -54,6 +54,8 @@ final class BlankDiskGuard {
    * During this time, the node also doesn't start elections, because an old membership in its incomplete log may still
    * list the node as a voter.
    *
+   * A refused voter sends the same request. It ignores the response, but the leader can tell its operator of the loss.
+   *
    * The leader may not notice that a learner has lost its disk. For commits, the leader therefore ignores the
    * acknowledgements of learners. After it has promoted a learner, the leader ignores acknowledgements below the entry
    * that made the node a voter (Progress#trustFrom). If the node loses its disk after it has stored this entry, the
@@ -109,10 +111,6 @@ final class BlankDiskGuard {
 
   Participation participation() {
     return participation;
-  }
-
-  static boolean isFromBlankNode(ReadIndexRequest request) {
-    return request.readId() < 0;
   }
 
   boolean isPending() {
@@ -171,10 +169,10 @@ final class BlankDiskGuard {
     Optional<Sponsor> newSponsor =
         heartbeat.learnerSince().map(since -> new Sponsor(leader, heartbeat.term(), since));
     boolean isDue = state.now - requestedAt >= state.config.heartbeatIntervalNanos();
-    boolean mayRequest = newSponsor.isPresent() || isMajorityEnough;
-    boolean mustRequest = mayRequest && (isDue || !newSponsor.equals(sponsor));
+    boolean mustRequest = isDue || !newSponsor.equals(sponsor);
     sponsor = newSponsor;
-    participation = mayRequest ? Participation.BLANK : Participation.REFUSED;
+    participation =
+        newSponsor.isPresent() || isMajorityEnough ? Participation.BLANK : Participation.REFUSED;
     if (mustRequest) {
       requestedAt = state.now;
       state.outbox.send(leader, new ReadIndexRequest(heartbeat.term(), readId));

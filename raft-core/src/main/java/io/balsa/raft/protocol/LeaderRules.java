@@ -379,7 +379,7 @@ final class LeaderRules {
   }
 
   void onReadIndexRequest(LeaderState leader, NodeId from, ReadIndexRequest request) {
-    if (BlankDiskGuard.isFromBlankNode(request)) {
+    if (request.isFromBlankNode()) {
       onBlankLearner(leader, from);
       if (!isMembershipCommitted()) {
         leader.blankLearnerReads.put(from, request.readId());
@@ -402,7 +402,7 @@ final class LeaderRules {
    */
   private boolean confirmsLeadership(LeaderState leader, NodeId from, ReadIndexRequest request) {
     return hasCommittedInTerm(leader)
-        && !BlankDiskGuard.isFromBlankNode(request)
+        && !request.isFromBlankNode()
         && state.quorum().isMetBy(voter -> voter.equals(state.self()) || voter.equals(from));
   }
 

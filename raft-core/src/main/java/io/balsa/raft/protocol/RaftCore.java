@@ -526,7 +526,7 @@ public final class RaftCore {
       leaderOf(request)
           .ifPresent(
               leader -> {
-                if (BlankDiskGuard.isFromBlankNode(request)) {
+                if (request.isFromBlankNode()) {
                   membershipChanger.demoteBlankVoter(leader, from);
                 }
                 leaderRules.onReadIndexRequest(leader, from, request);
