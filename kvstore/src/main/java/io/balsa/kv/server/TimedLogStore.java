@@ -1,8 +1,8 @@
 package io.balsa.kv.server;
 
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -19,7 +19,7 @@ record TimedLogStore(LogStore log, LongConsumer writeNanos) implements LogStore 
 
   @Override
   public void claim(NodeId node) {
-log.claim(node);
+    log.claim(node);
   }
 
   @Override

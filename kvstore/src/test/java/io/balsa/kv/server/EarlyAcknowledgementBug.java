@@ -1,8 +1,8 @@
 package io.balsa.kv.server;
 
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -29,7 +29,7 @@ final class EarlyAcknowledgementBug implements LogStore {
 
   @Override
   public void claim(NodeId node) {
-store.claim(node);
+    store.claim(node);
   }
 
   @Override
