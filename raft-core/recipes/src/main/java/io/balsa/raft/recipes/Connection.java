@@ -1,10 +1,12 @@
 package io.balsa.raft.recipes;
 
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionLimits;
@@ -223,15 +225,33 @@ final class Connection {
             });
   }
 
-  /** Closes the session of a process that can't do this itself. If this fails, the session expires later. */
+  /** Closes a session without waiting for its commands, as if its process had crashed. */
   private void close(long session, String owner) {
     if (!closing.add(session)) {
       return;
     }
     log.info("{}: closing the session of {}", node.status().self(), owner);
+    proposeClosing(session);
+  }
+
+  /** Repeats the command until it is committed: the session of this process would never expire. */
+  private void proposeClosing(long session) {
     var unused =
         node.propose(SessionStateMachine.closing(session))
-            .whenComplete((outcome, failure) -> closing.remove(session));
+            .whenComplete(
+                (outcome, failure) -> {
+                  if (failure == null && maySucceedLater(outcome) && !isClosed()) {
+                    RETRY.execute(() -> proposeClosing(session));
+                  } else {
+                    closing.remove(session);
+                  }
+                });
+  }
+
+  private static boolean maySucceedLater(Outcome<?> outcome) {
+    return outcome instanceof Outcome.Unknown
+        || (outcome instanceof Outcome.Rejected<?> rejected
+            && rejected.reason() != RejectReason.NOT_A_MEMBER);
   }
 
   /** Ends the current session, as if this process had crashed, and opens a new one. */

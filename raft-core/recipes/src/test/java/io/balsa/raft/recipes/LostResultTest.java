@@ -84,6 +84,7 @@ final class LostResultTest {
     SessionLimits limits =
         SessionLimits.DEFAULT.withResultBytesMax(0).withTtl(Duration.ofMinutes(10));
     List<Process> processes = Stream.generate(Process::new).limit(3).toList();
+    CountDownLatch hasSeenJob = new CountDownLatch(1);
     CountDownLatch isDeaf = new CountDownLatch(1);
     BlockingQueue<Long> done = new LinkedBlockingQueue<>();
     try (MemoryGroup<SessionResult<Bytes>> group =
@@ -100,10 +101,12 @@ final class LostResultTest {
           .whenever(
               jobs -> jobs.waiting() > 0,
               jobs -> {
+                hasSeenJob.countDown();
                 isDeaf.await();
                 jobs.take(Caller.SELF).ifPresent(done::add);
               });
       processes.get(leaderAt).jobs.sync().add(7);
+      hasSeenJob.await();
       group.network().cutOneWay(leader, NodeId.of("n" + worker));
       isDeaf.countDown();
       while (processes.get(leaderAt).jobs.sync().waiting() > 0) {
@@ -111,6 +114,35 @@ final class LostResultTest {
       }
       group.network().heal();
       assertThat(done.poll(60, TimeUnit.SECONDS)).isEqualTo(7);
+    }
+  }
+
+  /** Results are lost during network faults, so the request to end the session can fail as well. */
+  @Test
+  void sessionEndsAlthoughItsNodeHadNoLeaderAtFirst() throws Exception {
+    List<Process> processes = Stream.generate(Process::new).limit(3).toList();
+    try (MemoryGroup<SessionResult<Bytes>> group =
+        new MemoryGroup<>(processes.stream().map(process -> process.objects).toList())) {
+      Process worker = processes.get(0);
+      worker.objects.connect(group.node(0)).join();
+      worker.jobs.sync().add(7);
+      assertThat(worker.jobs.sync().take(Caller.SELF)).contains(7L);
+      CountDownLatch hasNoLeader = new CountDownLatch(1);
+      group
+          .node(0)
+          .addListener(status -> status.leader().ifPresentOrElse(id -> {}, hasNoLeader::countDown));
+      group.network().isolate(NodeId.of("n0"));
+      hasNoLeader.await();
+
+      worker.objects.connection().endSession();
+      var unused = group.node(0).propose(Bytes.EMPTY).join(); // is rejected after that request
+      group.network().heal();
+
+      CountDownLatch isWaitingAgain = new CountDownLatch(1);
+      worker.jobs.whenever(
+          jobs -> jobs.waiting() > 0 && isWaitingAgain.getCount() > 0,
+          jobs -> isWaitingAgain.countDown());
+      assertThat(isWaitingAgain.await(30, TimeUnit.SECONDS)).isTrue();
     }
   }
 }
