@@ -4,6 +4,7 @@ import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
@@ -55,6 +56,9 @@ record ConnectionFailure(String text, String hint, Duration patience) {
 
   /** Returns one line that says what went wrong, without the system call and the address that Netty adds. */
   static String describe(Throwable cause) {
+    if (cause instanceof ClosedChannelException) { // A failed TLS handshake has its own event.
+      return "closed by the peer";
+    }
     String text = TlsFailures.describe(cause);
     return isOfNetwork(cause)
         ? text.replaceFirst("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ", "")

@@ -109,18 +109,19 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
     if (event instanceof SslHandshakeCompletionEvent handshake) {
       readyNanos = System.nanoTime(); // The question waits for the end of the TLS handshake.
       if (!handshake.isSuccess()) {
-        fail(handshake.cause());
+        fail(TlsFailures.describe(handshake.cause()), handshake.cause());
       }
     }
   }
 
   @Override
-  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    fail(TlsFailures.unwrap(cause));
+  public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+    Throwable cause = TlsFailures.unwrap(failure);
+    fail(ConnectionFailure.describe(cause), cause);
   }
 
-  private void fail(Throwable cause) {
-    answer.completeExceptionally(new IOException(TlsFailures.describe(cause), cause));
+  private void fail(String reason, Throwable cause) {
+    answer.completeExceptionally(new IOException(reason, cause));
   }
 
   @Override
