@@ -242,7 +242,7 @@ final class ClientHistory {
       check(
           captured.checksum() == checksum,
           "StateMatchesReplay",
-          "the state of %s at %d differs from a replay",
+          "the snapshot of %s at index %d differs from the state of a replica with the same commands",
           captured.node(),
           index);
     }

@@ -275,6 +275,7 @@ final class SimApplier<S extends StateMachine<?>> {
         10 * node.disk().duration(),
         () -> {
           byte[] written = write(captured);
+          comparison.ifPresent(states -> states.onWritten(node.id(), meta, written));
           byte[] state = world.has(PlantedBug.SNAPSHOT_NAMES_LATER_ENTRY) ? stateBefore : written;
           world.onCaptured(node.id(), meta.index(), state);
           finishSnapshot(new SimDisk.StoredSnapshot(meta, state));

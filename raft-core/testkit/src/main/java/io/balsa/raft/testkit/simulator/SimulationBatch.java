@@ -32,6 +32,17 @@ public final class SimulationBatch {
    * absent.
    */
   public record Totals(SortedMap<Coverage, Long> reached, SortedMap<CrashPoint, Long> crashes) {
+    /** Returns a summary. The maps contain the details. */
+    @Override
+    public String toString() {
+      return "reached %d of %d kinds of events; %d crashes at %d different points"
+          .formatted(
+              reached.size(),
+              Coverage.values().length,
+              crashes.values().stream().mapToLong(Long::longValue).sum(),
+              crashes.size());
+    }
+
     private void add(SimReport report) {
       addAll(report.reached(), reached);
       addAll(report.crashes(), crashes);

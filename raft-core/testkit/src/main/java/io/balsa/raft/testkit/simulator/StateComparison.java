@@ -34,8 +34,9 @@ final class StateComparison {
       "save or capture omits a part of the state, or load or restore creates another kind or order"
           + " of collection";
   private static final String COPY_MISTAKE =
-      "save or capture doesn't copy the state, so that the snapshot contains later changes, or load"
-          + " or restore keeps a part of the previous state";
+      "save or capture doesn't copy all collections and mutable objects of the state. The snapshot"
+          + " is written later, so it contains the changes of further commands";
+  private static final String RESET_MISTAKE = "load or restore keeps a part of the previous state";
 
   /** A state machine that isn't deterministic can reach the same wrong state several times in a row. */
   private static final int REPLAYS_MAX = 10;
@@ -63,11 +64,15 @@ final class StateComparison {
   }
 
   private boolean isEqual(StateMachine<?> state, long index) {
+    return checksum(state) == checksumAt(index);
+  }
+
+  private long checksumAt(long index) {
     while (checksums.size() <= index) {
       var unused = EntryResult.apply(other, log.entry(checksums.size()));
       checksums.add(checksum(other));
     }
-    return checksum(state) == checksums.get(Math.toIntExact(index));
+    return checksums.get(Math.toIntExact(index));
   }
 
   /** Called when a node starts with an empty state machine. */
@@ -113,6 +118,20 @@ final class StateComparison {
     }
   }
 
+  /** Called after a node has written a snapshot of a state that was correct when it was captured. */
+  void onWritten(NodeId node, SnapshotMeta snapshot, byte[] written) {
+    if (ClientHistory.checksum(written) == checksumAt(snapshot.index())) {
+      return;
+    }
+    StateMachine<?> content = stateMachines.get();
+    SimApplier.restore(content, snapshot, written);
+    List<String> texts = describe(content, snapshot.index(), List.of());
+    throw violation(
+        node + " wrote a snapshot of entry " + snapshot.last() + " that contains another state",
+        COPY_MISTAKE,
+        List.of("snapshot", texts.get(0), "correct state", texts.get(1)));
+  }
+
   /** Called after a node has restored a snapshot. */
   void onRestored(NodeId node, SnapshotMeta snapshot, StateMachine<?> state) {
     restored.put(node, snapshot);
@@ -122,7 +141,7 @@ final class StateComparison {
               + " restored the snapshot of entry "
               + snapshot.last()
               + ", but has a different state",
-          isReproducedBy(snapshot, snapshot.index(), state) ? SNAPSHOT_MISTAKE : COPY_MISTAKE,
+          isReproducedBy(snapshot, snapshot.index(), state) ? SNAPSHOT_MISTAKE : RESET_MISTAKE,
           describe(node, state, snapshot.index()));
     }
   }

@@ -251,8 +251,9 @@ final class FaultyStateMachineTest {
   @Test
   void snapshotOfLiveStateIsReported() {
     assertThat(explanation(LiveSnapshot::new))
-        .containsPattern("n\\d restored the snapshot of entry \\S+, but has a different state\n")
-        .contains("\n  probable reason  save or capture doesn't copy the state");
+        .containsPattern("n\\d wrote a snapshot of entry \\S+ that contains another state\n")
+        .contains("\n  probable reason  save or capture doesn't copy all collections")
+        .contains("\n  snapshot         ", "\n  correct state    ");
   }
 
   @Test
