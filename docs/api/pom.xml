@@ -73,7 +73,8 @@
                     <exclude>module-info.java</exclude>
                     <exclude>io/balsa/raft/driver/</exclude>
                     <exclude>io/balsa/raft/failpoint/</exclude>
-                    <exclude>io/balsa/raft/file/*/</exclude>
+                    <exclude>io/balsa/raft/file/disk/</exclude>
+                    <exclude>io/balsa/raft/file/log/</exclude>
                     <exclude>io/balsa/raft/invariant/</exclude>
                     <exclude>io/balsa/raft/protocol/</exclude>
                   </excludes>
