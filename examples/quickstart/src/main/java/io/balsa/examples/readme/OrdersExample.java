@@ -64,9 +64,10 @@ public final class OrdersExample {
 
   // example:order-api
   /** Serves {@code POST /orders/KEY}. If a client gets no answer, it repeats the request, also on another node. */
-  public static HttpServer serve(RaftNode<?> node, ReplicatedObject<Orders> orders, int port)
+  public static HttpServer serve(
+      RaftNode<?> node, ReplicatedObject<Orders> orders, InetSocketAddress address)
       throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(port), 0);
+    HttpServer server = HttpServer.create(address, 0);
     server.setExecutor(Executors.newCachedThreadPool());
     server.createContext(
         "/orders/",

@@ -13,6 +13,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.recipes.ReplicatedObject;
 import io.balsa.raft.recipes.ReplicatedObjects;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -60,7 +61,7 @@ class OrdersTest {
     ReplicatedObjects objects = new ReplicatedObjects();
     ReplicatedObject<Orders> orders = objects.add("orders", Orders.class, new OrderBook());
     try (RaftNode<?> node = start(objects, self, Set.of(self), new MemoryNetwork())) {
-      HttpServer server = OrdersExample.serve(node, orders, 0);
+      HttpServer server = OrdersExample.serve(node, orders, new InetSocketAddress("127.0.0.1", 0));
       URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/orders/k1");
       HttpRequest order = HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString("tea")).build();
       for (int i = 0; i < 2; i++) {
