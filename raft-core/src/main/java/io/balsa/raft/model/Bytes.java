@@ -28,6 +28,12 @@ public final class Bytes implements Comparable<Bytes> {
     }
   }
 
+  /** Reads a part of an array, which it must not modify. */
+  @FunctionalInterface
+  public interface ArrayReader<T, E extends Exception> {
+    T read(byte[] array, int offset, int size) throws E;
+  }
+
   private final byte[] array;
   private final int offset;
   private final int size;
@@ -117,6 +123,14 @@ public final class Bytes implements Comparable<Bytes> {
   /** Returns a read-only view of these bytes. */
   public ByteBuffer asByteBuffer() {
     return ByteBuffer.wrap(array, offset, size).slice().asReadOnlyBuffer();
+  }
+
+  /**
+   * Passes these bytes to a parser without copying them, for example {@code command.readWith(Order.parser()::parseFrom)}
+   * with protobuf. Parsers usually copy the read-only buffer of {@link #asByteBuffer}, because it hides its array.
+   */
+  public <T, E extends Exception> T readWith(ArrayReader<T, E> reader) throws E {
+    return reader.read(array, offset, size);
   }
 
   public void writeTo(OutputStream out) throws IOException {

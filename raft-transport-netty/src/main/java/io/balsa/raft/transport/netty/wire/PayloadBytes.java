@@ -12,9 +12,7 @@ public final class PayloadBytes {
   private PayloadBytes() {}
 
   public static ByteString toWire(Bytes bytes) {
-    return bytes.isEmpty()
-        ? ByteString.EMPTY
-        : UnsafeByteOperations.unsafeWrap(bytes.asByteBuffer());
+    return bytes.isEmpty() ? ByteString.EMPTY : bytes.readWith(UnsafeByteOperations::unsafeWrap);
   }
 
   public static Bytes fromWire(ByteString wire) {
