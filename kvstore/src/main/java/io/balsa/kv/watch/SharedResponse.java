@@ -8,9 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A watch response for several watchers. Everything except the watch id is encoded only once. Thread-safe. */
+/** A watch response for several watchers. All but the first of them share its encoding. Thread-safe. */
 final class SharedResponse {
   private final WatchResponse withoutId;
+  private volatile boolean wasWritten;
   private volatile byte @Nullable [] encoded;
 
   SharedResponse(ResponseHeader header, List<Event> events) {
@@ -38,6 +39,16 @@ final class SharedResponse {
     return new Addressed(this, watcher.id, idBytes + withoutId.getSerializedSize());
   }
 
+  /** Most responses have a single watcher, which needs no encoded copy. */
+  private void writeTo(CodedOutputStream target) throws IOException {
+    if (wasWritten) {
+      target.writeRawBytes(encoded());
+    } else {
+      wasWritten = true;
+      withoutId.writeTo(target);
+    }
+  }
+
   private byte[] encoded() {
     byte[] bytes = encoded;
     if (bytes == null) {
@@ -59,7 +70,7 @@ final class SharedResponse {
       if (id != 0) {
         target.writeInt64(WatchResponse.WATCH_ID_FIELD_NUMBER, id);
       }
-      target.writeRawBytes(shared.encoded());
+      shared.writeTo(target);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.balsa.kv.state.store;
 
+import com.google.protobuf.CodedOutputStream;
+import io.balsa.raft.invariant.Invariant;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
@@ -19,7 +21,9 @@ final class SerializedBatch {
   private static final int HEADER_BYTES = 12;
   private static final byte DELETION = 4;
   private static final byte VALUE = 5;
-  private static final int VARINT_BYTES_MAX = 5;
+
+  /** The kind of a row, and the id of one of the two column families. */
+  private static final int ROW_HEADER_BYTES = 2;
 
   /** Larger batches are written row by row, because an array can't exceed 2 GiB. */
   private static final long BYTES_MAX = 256 << 20;
@@ -43,17 +47,21 @@ final class SerializedBatch {
         putSized(out, row.getValue());
       }
     }
-    byte[] batch = new byte[out.position()];
-    out.flip().get(batch);
-    return batch;
+    Invariant.check(!out.hasRemaining(), "the computed size of a batch is too large");
+    return out.array();
   }
 
   private static long sizeBytes(StoreWrites writes) {
     long size = HEADER_BYTES;
     for (Map.Entry<byte[], byte[]> row : writes.all().entrySet()) {
-      size += 1 + 3 * VARINT_BYTES_MAX + row.getKey().length + (long) row.getValue().length;
+      size += ROW_HEADER_BYTES + sizedBytes(row.getKey());
+      size += StoreWrites.isDeletion(row.getValue()) ? 0 : sizedBytes(row.getValue());
     }
     return size;
+  }
+
+  private static long sizedBytes(byte[] bytes) {
+    return CodedOutputStream.computeUInt32SizeNoTag(bytes.length) + (long) bytes.length;
   }
 
   private static void putSized(ByteBuffer out, byte[] bytes) {
