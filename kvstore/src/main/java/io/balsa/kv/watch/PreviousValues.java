@@ -1,150 +1,136 @@
 package io.balsa.kv.watch;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.Event.EventType;
 import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.state.mvcc.RevisionEvents;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.rows.HistoryPosition;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest values of recently changed keys. Because of them, most {@code prev_kv} of the next changes need no lookups
- * in the history. Not thread-safe.
+ * Adds {@code prev_kv} to events. Keeps the newest small values of recently changed keys, so that the next change of such a key
+ * needs no lookup in the history. Not thread-safe.
  */
 final class PreviousValues {
   /** The approximate memory of an entry without its key and its value. */
   private static final int OVERHEAD_BYTES = 200;
 
-  /** A single value may take this fraction of the memory. */
-  private static final int LARGEST_FRACTION = 16;
+  /**
+   * The maximum size of a key and its value. A larger value would displace many small ones, each of which saves a lookup
+   * as well. In Kubernetes, the small leases change most often.
+   */
+  private static final int ENTRY_BYTES_MAX = 2 << 10;
 
+  private final EventSource history;
   private final long bytesMax;
 
-  /** The values by key. The least recently used ones come first. */
+  /** The values by key. The least recently used ones come first. A value may be outdated. */
   private final Map<ByteString, Saved> byKey = new LinkedHashMap<>(16, 0.75f, true);
 
   private long bytes;
 
-  /** The revision of the last events. */
-  private long revision;
-
-  PreviousValues(long bytesMax) {
+  PreviousValues(EventSource history, long bytesMax) {
+    this.history = history;
     this.bytesMax = bytesMax;
   }
 
   /**
-   * An encoded key-value pair. The next value of the key reuses its memory: otherwise, this long-lived cache would fill
-   * the old generation of the heap with garbage.
+   * A version of a key. The next version reuses its memory: otherwise, this long-lived cache would fill the old generation
+   * of the heap with garbage.
    */
   private static final class Saved {
-    private byte[] encoded = new byte[0];
+    private final int keyBytes;
+    private byte[] value = new byte[0];
     private int size;
+    private long createRevision;
+    private long modRevision;
+    private long version;
+    private long lease;
 
-    void set(KeyValue kv) {
-      size = kv.getSerializedSize();
-      if (encoded.length < size || encoded.length / 2 > size) {
-        encoded = new byte[size];
-      }
-      try {
-        kv.writeTo(CodedOutputStream.newInstance(encoded, 0, size));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e); // Impossible, because the array is large enough.
-      }
+    Saved(int keyBytes) {
+      this.keyBytes = keyBytes;
     }
 
-    KeyValue get() {
-      try {
-        return KeyValue.parser().parseFrom(encoded, 0, size);
-      } catch (InvalidProtocolBufferException e) {
-        throw new IllegalStateException("a saved value can't be decoded", e);
+    void set(KeyValue kv) {
+      size = kv.getValue().size();
+      if (value.length < size || value.length / 2 > size) {
+        value = new byte[size];
       }
+      kv.getValue().copyTo(value, 0);
+      createRevision = kv.getCreateRevision();
+      modRevision = kv.getModRevision();
+      version = kv.getVersion();
+      lease = kv.getLease();
+    }
+
+    KeyValue get(ByteString key) {
+      return KeyValue.newBuilder()
+          .setKey(key)
+          .setValue(ByteString.copyFrom(value, 0, size))
+          .setCreateRevision(createRevision)
+          .setModRevision(modRevision)
+          .setVersion(version)
+          .setLease(lease)
+          .build();
     }
 
     int memoryBytes() {
-      return OVERHEAD_BYTES + encoded.length;
+      return OVERHEAD_BYTES + keyBytes + value.length;
     }
   }
 
-  /** Adds the missing {@code prev_kv} to the events of the next revision. Returns null if a value isn't known. */
-  @Nullable RevisionEvents complete(RevisionEvents next) {
-    if (next.revision() != revision + 1) {
-      return null;
+  /**
+   * Returns the event with its {@code prev_kv}, unless that version is no longer available because of a compaction. Must be
+   * called in the order of the events, but needn't be called for all of them.
+   *
+   * @param omitted the position of the missing {@code prev_kv}, or {@link HistoryPosition#NONE}
+   */
+  Event complete(Event event, HistoryPosition omitted) {
+    ByteString key = event.getKv().getKey();
+    Saved saved = byKey.get(key);
+    KeyValue previous = null;
+    if (!omitted.isNone()) {
+      previous =
+          saved != null && saved.modRevision == omitted.revision()
+              ? saved.get(key)
+              : history.readVersion(omitted);
     }
-    List<Event> events = new ArrayList<>(next.events().size());
-    for (Event event : next.events()) {
-      if (event.hasPrevKv() || isFirst(event)) {
-        events.add(event);
-        continue;
-      }
-      Saved previous = byKey.get(event.getKv().getKey());
-      if (previous == null) {
-        return null;
-      }
-      events.add(event.toBuilder().setPrevKv(previous.get()).build());
-    }
-    return new RevisionEvents(next.revision(), events, true);
+    replace(saved, event);
+    return previous == null ? event : event.toBuilder().setPrevKv(previous).build();
   }
 
-  /** Whether the key didn't exist before. */
-  private static boolean isFirst(Event event) {
+  private void replace(@Nullable Saved old, Event event) {
     KeyValue kv = event.getKv();
-    return event.getType() == EventType.PUT && kv.getCreateRevision() == kv.getModRevision();
-  }
-
-  /** Saves the values of a revision. After a gap, the older values are discarded, because they may be outdated. */
-  void add(RevisionEvents next) {
-    if (next.revision() != revision + 1) {
-      clear();
+    bytes -= old == null ? 0 : old.memoryBytes();
+    long size = (long) kv.getKey().size() + kv.getValue().size();
+    if (event.getType() == EventType.DELETE || size > ENTRY_BYTES_MAX) {
+      byKey.remove(kv.getKey());
+      return;
     }
-    revision = next.revision();
-    for (Event event : next.events()) {
-      KeyValue kv = event.getKv();
-      if (event.getType() == EventType.PUT
-          && kv.getSerializedSize() <= bytesMax / LARGEST_FRACTION) {
-        save(kv);
-      } else {
-        remove(kv.getKey());
-      }
+    Saved saved = old;
+    if (saved == null) {
+      saved = new Saved(kv.getKey().size());
+      // A copy, because the key may be part of a large buffer.
+      byKey.put(ByteString.copyFrom(kv.getKey().asReadOnlyByteBuffer()), saved);
     }
-    Iterator<Saved> oldest = byKey.values().iterator();
+    saved.set(kv);
+    bytes += saved.memoryBytes();
     while (bytes > bytesMax) {
+      Iterator<Saved> oldest = byKey.values().iterator();
       bytes -= oldest.next().memoryBytes();
       oldest.remove();
     }
   }
 
-  private void save(KeyValue kv) {
-    Saved saved = byKey.get(kv.getKey());
-    if (saved == null) {
-      saved = new Saved();
-      // A copy, because the key may be part of a large buffer.
-      byKey.put(ByteString.copyFrom(kv.getKey().toByteArray()), saved);
-    } else {
-      bytes -= saved.memoryBytes();
-    }
-    saved.set(kv);
-    bytes += saved.memoryBytes();
-  }
-
-  private void remove(ByteString key) {
-    Saved removed = byKey.remove(key);
-    if (removed != null) {
-      bytes -= removed.memoryBytes();
-    }
-  }
-
+  /** Releases the memory. */
   void clear() {
-    byKey.clear();
-    bytes = 0;
-    revision = 0;
+    if (bytes > 0) {
+      byKey.clear();
+      bytes = 0;
+    }
   }
 }

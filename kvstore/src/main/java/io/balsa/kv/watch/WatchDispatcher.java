@@ -83,6 +83,9 @@ final class WatchDispatcher {
   /** Synced watchers with events in the current batch. */
   private final List<Watcher> recipients = new ArrayList<>();
 
+  /** The watchers of the current event. */
+  private final List<Watcher> matches = new ArrayList<>();
+
   private final PreviousValues previousValues;
 
   private long position;
@@ -91,7 +94,7 @@ final class WatchDispatcher {
     this.source = source;
     this.config = config;
     this.headers = headers;
-    this.previousValues = new PreviousValues(config.previousValueBytesMax());
+    this.previousValues = new PreviousValues(source, config.previousValueBytesMax());
     this.position = source.currentRevision();
   }
 
@@ -332,6 +335,9 @@ final class WatchDispatcher {
 
   /** Dispatches revisions until a response is full. Returns the index of the first revision that wasn't dispatched. */
   private int dispatchChunk(List<RevisionEvents> revisions, int from) {
+    if (!index.needsPrevKv()) {
+      previousValues.clear();
+    }
     long firstRevision = revisions.get(from).revision();
     long bytes = 0;
     int to = from;
@@ -339,9 +345,7 @@ final class WatchDispatcher {
         && to - from < config.historyRevisionsMax()
         && (to == from || bytes < config.responseBytesMax())
         && revisions.get(to).revision() == firstRevision + (to - from)) {
-      RevisionEvents revision = withPrevKvs(revisions.get(to));
-      bytes += HubInbox.sizeOf(revision);
-      addPending(revision);
+      bytes += addPending(revisions.get(to));
       to++;
     }
     position = firstRevision + (to - from) - 1;
@@ -349,42 +353,41 @@ final class WatchDispatcher {
     return to;
   }
 
-  /** Adds the previous values of the changed keys if a synced watcher requests them and they are still available. */
-  private RevisionEvents withPrevKvs(RevisionEvents revision) {
-    if (!index.needsPrevKv()) {
-      previousValues.clear();
-      return revision;
+  /** Adds the events to the pending events of their watchers. Returns the size of the revision with all added values. */
+  private long addPending(RevisionEvents revision) {
+    long bytes = HubInbox.sizeOf(revision);
+    for (int i = 0; i < revision.events().size(); i++) {
+      Event event = revision.events().get(i);
+      boolean needsPrevKv = findWatchers(event, revision.revision());
+      Event full = needsPrevKv ? previousValues.complete(event, revision.omittedPrevKv(i)) : event;
+      bytes += full.getPrevKv().getValue().size() - event.getPrevKv().getValue().size();
+      SharedEvent shared = new SharedEvent(full);
+      for (Watcher watcher : matches) {
+        if (watcher.pending.isEmpty()) {
+          recipients.add(watcher);
+        }
+        watcher.pending.add(shared.forWatcher(watcher));
+      }
+      matches.clear();
     }
-    RevisionEvents complete = revision.withPrev() ? revision : previousValues.complete(revision);
-    if (complete == null) {
-      complete = readWithPrevKvs(revision);
-    }
-    previousValues.add(complete);
-    return complete;
+    return bytes;
   }
 
-  private RevisionEvents readWithPrevKvs(RevisionEvents revision) {
-    try {
-      return source.read(revision.revision(), KeyRange.ALL, true, 1, 1).revisions().get(0);
-    } catch (HistoryCompactedException e) {
-      return revision;
+  /** Fills {@link #matches} with the watchers of an event. Returns whether one of them requests {@code prev_kv}. */
+  private boolean findWatchers(Event event, long revision) {
+    index.forEachMatch(
+        Bytes.wrap(event.getKv().getKey().toByteArray()),
+        watcher -> {
+          if (watcher.nextRevision <= revision && watcher.accepts(event)) {
+            matches.add(watcher);
+          }
+        });
+    for (Watcher watcher : matches) {
+      if (watcher.prevKv) {
+        return true;
+      }
     }
-  }
-
-  private void addPending(RevisionEvents revision) {
-    for (Event event : revision.events()) {
-      SharedEvent shared = new SharedEvent(event);
-      index.forEachMatch(
-          Bytes.wrap(event.getKv().getKey().toByteArray()),
-          watcher -> {
-            if (watcher.nextRevision <= revision.revision() && watcher.accepts(event)) {
-              if (watcher.pending.isEmpty()) {
-                recipients.add(watcher);
-              }
-              watcher.pending.add(shared.forWatcher(watcher));
-            }
-          });
-    }
+    return false;
   }
 
   private void deliverPending(long firstRevision) {

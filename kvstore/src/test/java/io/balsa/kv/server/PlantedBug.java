@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvResult;
@@ -11,12 +12,14 @@ import io.balsa.kv.state.RevisionLossBug;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Bugs that {@code chaos --bug} builds into members to test its checkers. Released jars don't contain them. */
 enum PlantedBug implements MemberComponents {
@@ -100,6 +103,11 @@ enum PlantedBug implements MemberComponents {
     @Override
     public long currentRevision() {
       return events.currentRevision();
+    }
+
+    @Override
+    public @Nullable KeyValue readVersion(HistoryPosition position) {
+      return events.readVersion(position);
     }
 
     /** Hides the compaction, so that watches from compacted revisions are accepted. */

@@ -17,6 +17,7 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.raft.model.Entry;
@@ -232,7 +233,7 @@ final class LargeValuesTest {
       long bytes = 0;
       for (RevisionEvents events : applied) {
         revisions.add(events.revision());
-        if (!events.withPrev()) {
+        if (!events.omittedPrevKvs().stream().allMatch(HistoryPosition::isNone)) {
           withoutPrev.add(events.revision());
         }
         bytes += events.events().stream().mapToLong(Event::getSerializedSize).sum();

@@ -19,6 +19,7 @@ import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -50,22 +51,21 @@ final class ModelRun implements ApplyListener {
   public void onApplied(List<RevisionEvents> revisions, long revision) {
     assertThat(machine.events().currentRevision()).isEqualTo(revision);
     for (RevisionEvents events : revisions) {
-      List<Event> told = events.withPrev() ? events.events() : withReplaced(events);
-      assertThat(announced.put(events.revision(), told)).isNull();
+      assertThat(announced.put(events.revision(), withPrevKvs(events))).isNull();
     }
     assertThat(announced.lastKey()).isEqualTo(revision);
   }
 
-  /** Completes events whose large {@code prev_kv} was omitted. Everything else must match the model. */
-  private List<Event> withReplaced(RevisionEvents events) {
-    List<Event> expected = model.history.getOrDefault(events.revision(), List.of());
+  /** Completes the events whose {@code prev_kv} was omitted, as the watch hub does. */
+  private List<Event> withPrevKvs(RevisionEvents events) {
     List<Event> whole = new ArrayList<>();
     for (Event told : events.events()) {
-      Event modelled = expected.get(whole.size());
-      boolean leftOut = !told.hasPrevKv() && modelled.hasPrevKv();
-      whole.add(leftOut ? told.toBuilder().setPrevKv(modelled.getPrevKv()).build() : told);
+      HistoryPosition omitted = events.omittedPrevKv(whole.size());
+      whole.add(
+          omitted.isNone()
+              ? told
+              : told.toBuilder().setPrevKv(machine.events().readVersion(omitted)).build());
     }
-    assertThat(whole).as("at least one prev_kv was omitted").isNotEqualTo(events.events());
     return whole;
   }
 

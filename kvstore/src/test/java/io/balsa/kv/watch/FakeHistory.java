@@ -8,6 +8,7 @@ import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.model.Bytes;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -38,18 +39,28 @@ final class FakeHistory implements EventSource {
     if (events.isEmpty()) {
       events.add(event(revision, changes.keySet().iterator().next(), "instead"));
     }
-    RevisionEvents written = new RevisionEvents(revision, events, true);
+    RevisionEvents written = new RevisionEvents(revision, events);
     revisions.add(written);
     return asReported(written);
   }
 
   /** The revision as the state machine reports it: without large previous values. */
-  private static RevisionEvents asReported(RevisionEvents revision) {
+  private RevisionEvents asReported(RevisionEvents revision) {
     List<Event> events =
         revision.events().stream()
             .map(event -> isLarge(event) ? event.toBuilder().clearPrevKv().build() : event)
             .toList();
-    return new RevisionEvents(revision.revision(), events, events.equals(revision.events()));
+    List<HistoryPosition> omitted =
+        revision.events().stream()
+            .map(event -> isLarge(event) ? positionOf(event.getPrevKv()) : HistoryPosition.NONE)
+            .toList();
+    return new RevisionEvents(revision.revision(), events, omitted);
+  }
+
+  private HistoryPosition positionOf(KeyValue kv) {
+    List<Event> events = revisions.get((int) kv.getModRevision() - 2).events();
+    return new HistoryPosition(
+        kv.getModRevision(), events.stream().map(Event::getKv).toList().indexOf(kv));
   }
 
   private static boolean isLarge(Event event) {
@@ -132,12 +143,19 @@ final class FakeHistory implements EventSource {
       List<Event> inRange =
           events.events().stream().filter(event -> range.contains(keyOf(event))).toList();
       if (!inRange.isEmpty()) {
-        read.add(new RevisionEvents(revision, inRange, true));
+        read.add(new RevisionEvents(revision, inRange));
         bytes += HubInbox.sizeOf(events);
       }
       revision++;
     }
     return new HistoryBatch(read, revision);
+  }
+
+  /** Like the real history before it has removed the compacted versions. */
+  @Override
+  public synchronized KeyValue readVersion(HistoryPosition position) {
+    reads++;
+    return revisions.get((int) position.revision() - 2).events().get(position.sub()).getKv();
   }
 
   static Bytes keyOf(Event event) {

@@ -56,8 +56,7 @@ final class StateMachineTestStore implements TestStore {
         new ApplyListener() {
           @Override
           public void onApplied(List<RevisionEvents> revisions, long revision) {
-            revisions.forEach(
-                events -> history.add(events.withPrev() ? events : withPrevKvs(events)));
+            revisions.forEach(events -> history.add(withPrevKvs(events)));
           }
         });
   }

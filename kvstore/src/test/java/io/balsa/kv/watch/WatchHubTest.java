@@ -290,6 +290,31 @@ class WatchHubTest {
   }
 
   @Test
+  void previousValuesAreReadOnlyForKeysWhoseWatchersRequestThem() {
+    history.put("b", "1".repeat(1000));
+    history.put("c", "1".repeat(1000));
+    create("a", request -> request.setPrevKv(true));
+    create("b", request -> request);
+    int before = history.reads();
+    write(history.put("b", "2".repeat(1000)));
+    write(history.put("c", "2".repeat(1000)));
+    assertThat(history.reads()).isEqualTo(before);
+  }
+
+  @Test
+  void outdatedSavedValueIsNotReportedAsThePreviousValue() {
+    create("other", request -> request.setPrevKv(true));
+    create("a", request -> request.setPrevKv(true).addFilters(WatchCreateRequest.FilterType.NOPUT));
+    create("a", request -> request.setPrevKv(true).setWatchId(7));
+    write(history.put("a", "1".repeat(1000)));
+    request(cancel(7));
+    write(history.put("a", "2".repeat(1000)));
+    write(history.write(Map.of("a", Optional.empty())));
+    assertThat(last().getEvents(0).getPrevKv().getValue().toStringUtf8())
+        .isEqualTo("2".repeat(1000));
+  }
+
+  @Test
   void progressResponseFollowsAllEarlierEvents() {
     for (int i = 0; i < 2500; i++) {
       history.put("a", "x");

@@ -1,6 +1,9 @@
 package io.balsa.kv.state.history;
 
 import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.rows.HistoryPosition;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The store's event history, which serves watchers that have fallen behind. Any thread may read the history while
@@ -29,4 +32,7 @@ public interface EventSource {
    */
   HistoryBatch read(
       long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax);
+
+  /** Reads the version that the event at this position wrote. Returns null if a compaction has removed the version. */
+  @Nullable KeyValue readVersion(HistoryPosition position);
 }

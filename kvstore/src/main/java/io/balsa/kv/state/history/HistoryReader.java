@@ -6,6 +6,7 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.EventRow;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -13,6 +14,7 @@ import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.raft.model.Bytes;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the published history in log order. */
 public final class HistoryReader implements EventSource {
@@ -43,6 +45,14 @@ public final class HistoryReader implements EventSource {
     }
     return publisher.read(
         now -> new Scan(now, range, withPrev).read(fromRevision, revisionsMax, bytesMax));
+  }
+
+  @Override
+  public @Nullable KeyValue readVersion(HistoryPosition position) {
+    byte[] key = Tables.log(position.revision(), position.sub());
+    // Watchers need superseded versions, which would only evict current ones from the cache.
+    byte[] row = publisher.read(now -> now.snapshot().uncachedGet(key));
+    return row == null ? null : EventRow.decode(row).toKeyValue(position.revision());
   }
 
   private static final class Scan {
@@ -108,7 +118,7 @@ public final class HistoryReader implements EventSource {
 
     private void finishRevision() {
       if (!events.isEmpty()) {
-        revisions.add(new RevisionEvents(revision, events, withPrev));
+        revisions.add(new RevisionEvents(revision, events));
         events = new ArrayList<>();
       }
     }

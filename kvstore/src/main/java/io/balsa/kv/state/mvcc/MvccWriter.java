@@ -36,8 +36,8 @@ public final class MvccWriter {
   /** The events so far, in order; empty once their total size has exceeded {@link #eventBytesMax}. */
   private final List<Event> events = new ArrayList<>();
 
-  /** Whether every event that replaced a version contains {@code prev_kv}. */
-  private boolean hasAllPrevKvs = true;
+  /** See {@link RevisionEvents#omittedPrevKvs}. Has the size of {@link #events}. */
+  private final List<HistoryPosition> omittedPrevKvs = new ArrayList<>();
 
   private long eventBytes;
   private int changes;
@@ -82,7 +82,7 @@ public final class MvccWriter {
   }
 
   public RevisionEvents events() {
-    return new RevisionEvents(newRevision, events, hasAllPrevKvs);
+    return new RevisionEvents(newRevision, events, omittedPrevKvs);
   }
 
   public long eventBytes() {
@@ -202,36 +202,31 @@ public final class MvccWriter {
   }
 
   /**
-   * Returns the event's {@code prev_kv}, or null if it isn't available without a store lookup. Doesn't read a large
-   * replaced value from the store, because there may be no watcher that needs it. If this revision changes the key a
-   * second time, however, {@code prev_kv} is always read.
+   * Adds an event for the listeners. Doesn't read a replaced value from the store, because there may be no watcher that
+   * needs it. If this revision changes the key a second time, however, {@code prev_kv} is always read.
    */
-  private @Nullable KeyValue prevKv(EventRow event, @Nullable VersionRow prev) {
-    if (prev == null) {
-      return null;
-    }
-    if (prev.position().revision() == newRevision) {
-      return reader().prevKv(event, newRevision);
-    }
-    if (prev.smallValue() == null) {
-      hasAllPrevKvs = false;
-      return null;
-    }
-    return prev.toKeyValue(event.key(), rows);
-  }
-
   private void addEvent(EventRow event, @Nullable VersionRow prev) {
     eventBytes += EVENT_OVERHEAD_BYTES + event.key().size() + event.value().size();
+    KeyValue prevKv = null;
+    HistoryPosition omitted = HistoryPosition.NONE;
+    if (prev != null && prev.position().revision() == newRevision) {
+      prevKv = reader().prevKv(event, newRevision);
+    } else if (prev != null && prev.smallValue() != null) {
+      prevKv = prev.toKeyValue(event.key(), rows);
+    } else if (prev != null) {
+      omitted = prev.position();
+    }
     Event.Builder built = event.toEvent(newRevision);
-    KeyValue prevKv = prevKv(event, prev);
     if (prevKv != null) {
       eventBytes += event.key().size() + prevKv.getValue().size();
       built.setPrevKv(prevKv);
     }
     if (fitsInMemory()) {
       events.add(built.build());
+      omittedPrevKvs.add(omitted);
     } else {
       events.clear();
+      omittedPrevKvs.clear();
     }
   }
 }

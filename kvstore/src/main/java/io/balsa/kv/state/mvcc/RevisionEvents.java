@@ -1,6 +1,7 @@
 package io.balsa.kv.state.mvcc;
 
 import io.balsa.kv.proto.Event;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.invariant.Invariant;
 import java.util.List;
 
@@ -12,12 +13,25 @@ import java.util.List;
  * hub removes {@code prev_kv} for watchers that didn't request it. All events and watchers share the same copy of a
  * value.
  *
- * @param withPrev whether every event that replaced a version contains {@code prev_kv}. If false, the watch hub adds the
- *     missing values when a watcher requests {@code prev_kv}
+ * @param omittedPrevKvs for each event, the position of the {@code prev_kv} that the apply thread didn't read, or
+ *     {@link HistoryPosition#NONE}. May be empty if there is no such position. The watch hub adds a missing value when a
+ *     watcher of the key requests it
  */
-public record RevisionEvents(long revision, List<Event> events, boolean withPrev) {
+public record RevisionEvents(
+    long revision, List<Event> events, List<HistoryPosition> omittedPrevKvs) {
   public RevisionEvents {
     events = List.copyOf(events);
+    omittedPrevKvs = List.copyOf(omittedPrevKvs);
     Invariant.check(!events.isEmpty(), "revision %d has no event", revision);
+  }
+
+  /** Creates a revision whose events need no further values. */
+  public RevisionEvents(long revision, List<Event> events) {
+    this(revision, events, List.of());
+  }
+
+  /** Returns the position of the {@code prev_kv} that an event lacks, or {@link HistoryPosition#NONE}. */
+  public HistoryPosition omittedPrevKv(int event) {
+    return omittedPrevKvs.isEmpty() ? HistoryPosition.NONE : omittedPrevKvs.get(event);
   }
 }

@@ -15,6 +15,11 @@ public interface OrderedReader {
     return value == null || value.length <= bytesMax ? value : Arrays.copyOf(value, bytesMax);
   }
 
+  /** Like {@link #get}, for a row that probably won't be read again. Adds nothing to the store's cache. */
+  default byte @Nullable [] uncachedGet(byte[] key) {
+    return get(key);
+  }
+
   /** Iterates over the rows from {@code fromKey} (inclusive) to {@code toKey} (exclusive), ascending or descending. */
   StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction);
 

@@ -34,6 +34,13 @@ final class RocksStoreSnapshot implements StoreSnapshot {
     return get(key, options);
   }
 
+  @Override
+  public byte @Nullable [] uncachedGet(byte[] key) {
+    try (ReadOptions uncached = new ReadOptions().setSnapshot(snapshot).setFillCache(false)) {
+      return get(key, uncached);
+    }
+  }
+
   private byte @Nullable [] get(byte[] key, ReadOptions readOptions) {
     retain();
     try {
