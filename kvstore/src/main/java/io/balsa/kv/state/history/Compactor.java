@@ -10,6 +10,7 @@ import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.NodeStoppedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -194,44 +195,32 @@ public final class Compactor {
   private @Nullable HistoryPosition scan(PublishedState now, long target, StoreWrites writes) {
     HistoryPosition from =
         resumeAt.isNone() ? new HistoryPosition(Math.max(1, removedBefore), 0) : resumeAt;
-    Optional<List<RecentEvents.Header>> events = recent.read(from, target, batchRows + 1);
-    if (events.isPresent()) {
-      return scan(events.get(), now.snapshot(), target, writes);
+    List<EventLink> links =
+        recent
+            .read(from, target, batchRows + 1)
+            .orElseGet(() -> readLinks(now.snapshot(), from, target, batchRows + 1));
+    for (EventLink link : links.subList(0, Math.min(links.size(), batchRows))) {
+      removeSuperseded(link, now.snapshot(), target, writes);
     }
-    Span span = Tables.log(from.revision(), from.sub(), target);
-    int rows = 0;
-    try (StoreCursor cursor = now.snapshot().uncachedCursor(span.fromKey(), span.toKey())) {
-      while (cursor.next()) {
-        HistoryPosition position = Tables.logPosition(cursor.key());
-        if (rows++ == batchRows) {
-          return position;
-        }
-        removeSuperseded(event(cursor), position, target, writes);
+    return links.size() > batchRows ? links.get(batchRows).position() : null;
+  }
+
+  private static List<EventLink> readLinks(
+      OrderedReader rows, HistoryPosition from, long throughRevision, int countMax) {
+    Span span = Tables.log(from.revision(), from.sub(), throughRevision);
+    List<EventLink> links = new ArrayList<>();
+    try (StoreCursor cursor = rows.uncachedCursor(span.fromKey(), span.toKey())) {
+      while (links.size() < countMax && cursor.next()) {
+        EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
+        links.add(EventLink.of(Tables.logPosition(cursor.key()), header));
       }
     }
-    return null;
-  }
-
-  /** Like the other method, for events in memory. The last one belongs to the next batch if there are too many. */
-  private @Nullable HistoryPosition scan(
-      List<RecentEvents.Header> events, OrderedReader rows, long target, StoreWrites writes) {
-    for (RecentEvents.Header header : events.subList(0, Math.min(events.size(), batchRows))) {
-      HistoryPosition position = header.position();
-      EventRow event = header.event();
-      boolean needsKey = event.isIndexed() && position.revision() < target;
-      removeSuperseded(needsKey ? EventRow.read(rows, position) : event, position, target, writes);
-    }
-    return events.size() > batchRows ? events.get(batchRows).position() : null;
-  }
-
-  /** Reads the current event, without the key and the value unless the index has a row for it. */
-  private static EventRow event(StoreCursor cursor) {
-    EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
-    return header.isIndexed() ? EventRow.decode(cursor.value()) : header;
+    return links;
   }
 
   private static void removeSuperseded(
-      EventRow event, HistoryPosition position, long target, StoreWrites writes) {
+      EventLink event, OrderedReader rows, long target, StoreWrites writes) {
+    HistoryPosition position = event.position();
     if (!event.prev().isNone() && event.prev().revision() < target) {
       remove(event.prev(), writes);
     }
@@ -240,9 +229,18 @@ public final class Compactor {
         remove(position, writes);
       }
       if (event.isIndexed()) {
-        writes.delete(Tables.index(event.key(), position.revision(), position.sub()));
+        removeIndexRow(position, rows, writes);
       }
     }
+  }
+
+  private static void removeIndexRow(
+      HistoryPosition event, OrderedReader rows, StoreWrites writes) {
+    byte[] row = rows.uncachedGet(Tables.log(event.revision(), event.sub()));
+    if (row == null) {
+      throw new InvariantViolation("the event at " + event + " was removed before its index row");
+    }
+    writes.delete(Tables.index(EventRow.decode(row).key(), event.revision(), event.sub()));
   }
 
   private static void remove(HistoryPosition position, StoreWrites writes) {

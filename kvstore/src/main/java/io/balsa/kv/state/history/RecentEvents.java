@@ -1,6 +1,5 @@
 package io.balsa.kv.state.history;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
@@ -10,61 +9,51 @@ import io.balsa.kv.state.store.StoreWrites;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
- * The latest events without their keys and values, so that a compaction needn't read them from the store. Thread-safe: the
- * apply thread adds events before it publishes them.
+ * The links of the latest events, so that a compaction needn't read the events with their values from the store.
+ * Thread-safe: the apply thread adds events before it publishes them.
  */
 public final class RecentEvents {
-  /** With 32 bytes each, 8 MB. */
-  private static final int EVENTS_MAX = 1 << 18;
+  /** With the default heap, this is enough for about three million updates. */
+  private static final int HEAP_FRACTION = 32;
 
-  private static final int EVENTS_MIN = 1 << 10;
+  private final long chunksMax;
 
-  /** An event takes four numbers: its revision, the previous revision, both subs, and the version or {@link #DELETE}. */
-  private static final int WORDS = 4;
+  /** The full chunks by the position of their last link. */
+  private final NavigableMap<HistoryPosition, EventLinkChunk> full = new TreeMap<>();
 
-  private static final long DELETE = -1;
+  private EventLinkChunk newest = new EventLinkChunk();
 
-  /** An event without its key and value. */
-  record Header(HistoryPosition position, EventRow event) {}
-
-  private final int eventsMax;
-
-  /** A ring buffer, whose capacity is a power of two. */
-  private long[] words;
-
-  /** The number of events that were ever added, and of those that are no longer in the buffer. */
-  private long added;
-
-  private long dropped;
-
-  /** All events after this position are in the buffer. */
+  /** The chunks contain all events after this position that cause a removal. */
   private HistoryPosition completeAfter = HistoryPosition.NONE;
 
   public RecentEvents() {
-    this(EVENTS_MAX);
+    this(Runtime.getRuntime().maxMemory() / HEAP_FRACTION);
   }
 
-  /** @param eventsMax a power of two */
-  RecentEvents(int eventsMax) {
-    this.eventsMax = eventsMax;
-    this.words = new long[WORDS * Math.min(EVENTS_MIN, eventsMax)];
+  RecentEvents(long bytesMax) {
+    this.chunksMax = bytesMax / EventLinkChunk.BYTES;
   }
 
-  /** Makes room by forgetting the events before this revision. */
+  /** Releases memory by forgetting events before this revision. */
   synchronized void discardBefore(long revision) {
-    HistoryPosition end = new HistoryPosition(revision, 0);
-    if (end.compareTo(completeAfter) > 0) {
-      dropped = firstFrom(end);
-      completeAfter = new HistoryPosition(revision - 1, Integer.MAX_VALUE);
+    while (!full.isEmpty() && full.firstKey().revision() < revision) {
+      discardOldestChunk();
     }
+  }
+
+  private void discardOldestChunk() {
+    completeAfter = full.pollFirstEntry().getKey();
   }
 
   /** Forgets all events, because the store now ends at this revision. */
   public synchronized void restartAfter(long revision) {
-    dropped = added;
+    full.clear();
+    newest = new EventLinkChunk();
     completeAfter = new HistoryPosition(revision, Integer.MAX_VALUE);
   }
 
@@ -73,87 +62,47 @@ public final class RecentEvents {
     Span log = Tables.allLog();
     for (Map.Entry<byte[], byte[]> row :
         batch.between(log.fromKey(), log.toKey(), Direction.UP).entrySet()) {
-      add(Tables.logPosition(row.getKey()), EventRow.decodeHeader(row.getValue()));
+      EventLink link =
+          EventLink.of(Tables.logPosition(row.getKey()), EventRow.decodeHeader(row.getValue()));
+      if (link.causesRemoval()) {
+        add(link);
+      }
     }
   }
 
-  private void add(HistoryPosition position, EventRow event) {
-    if (added - dropped == words.length / WORDS) {
-      makeRoom();
+  private void add(EventLink link) {
+    newest.add(link);
+    if (newest.isFull()) {
+      full.put(newest.last(), newest);
+      newest = new EventLinkChunk();
+      if (full.size() >= chunksMax) {
+        discardOldestChunk();
+      }
     }
-    int at = indexOf(added++);
-    words[at] = position.revision();
-    words[at + 1] = event.prev().revision();
-    words[at + 2] = (long) position.sub() << Integer.SIZE | event.prev().sub();
-    words[at + 3] = event.isDelete() ? DELETE : event.version();
-  }
-
-  private void makeRoom() {
-    if (words.length == WORDS * eventsMax) {
-      completeAfter = header(dropped++).position();
-      return;
-    }
-    long[] old = words;
-    long[] larger = new long[2 * old.length];
-    for (long i = dropped; i < added; i++) {
-      int from = (int) (i * WORDS & old.length - 1);
-      System.arraycopy(old, from, larger, (int) (i * WORDS & larger.length - 1), WORDS);
-    }
-    words = larger;
-  }
-
-  private int indexOf(long number) {
-    return (int) (number * WORDS & words.length - 1);
-  }
-
-  private Header header(long number) {
-    int at = indexOf(number);
-    long subs = words[at + 2];
-    long version = words[at + 3];
-    return new Header(
-        new HistoryPosition(words[at], (int) (subs >>> Integer.SIZE)),
-        new EventRow(
-            version == DELETE,
-            new HistoryPosition(words[at + 1], (int) subs),
-            0,
-            Math.max(0, version),
-            0,
-            ByteString.EMPTY,
-            ByteString.EMPTY));
   }
 
   /**
-   * Returns the events from a position to the end of a revision, but at most {@code countMax}. Returns nothing if the buffer
-   * doesn't contain all of them.
+   * Returns the events that cause a removal, from a position to the end of a revision, but at most {@code countMax}.
+   * Returns nothing if events from this position on were discarded.
    */
-  synchronized Optional<List<Header>> read(
+  synchronized Optional<List<EventLink>> read(
       HistoryPosition from, long throughRevision, int countMax) {
     if (from.compareTo(completeAfter) <= 0) {
       return Optional.empty();
     }
-    List<Header> events = new ArrayList<>();
-    for (long i = firstFrom(from); i < added && events.size() < countMax; i++) {
-      Header event = header(i);
-      if (event.position().revision() > throughRevision) {
-        break;
-      }
-      events.add(event);
-    }
-    return Optional.of(events);
-  }
-
-  /** Returns the number of the first event at or after a position, by binary search. */
-  private long firstFrom(HistoryPosition position) {
-    long low = dropped;
-    long high = added;
-    while (low < high) {
-      long middle = low + high >>> 1;
-      if (header(middle).position().compareTo(position) < 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
+    List<EventLink> links = new ArrayList<>();
+    List<EventLinkChunk> chunks = new ArrayList<>(full.tailMap(from, true).values());
+    chunks.add(newest);
+    for (EventLinkChunk chunk : chunks) {
+      for (EventLink link : chunk.links()) {
+        if (link.position().revision() > throughRevision || links.size() == countMax) {
+          return Optional.of(links);
+        }
+        if (link.position().compareTo(from) >= 0) {
+          links.add(link);
+        }
       }
     }
-    return low;
+    return Optional.of(links);
   }
 }

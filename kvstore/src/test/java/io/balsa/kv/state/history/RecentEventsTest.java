@@ -7,21 +7,27 @@ import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.StoreWrites;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class RecentEventsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  private final RecentEvents events = new RecentEvents(8);
+  /** Has room for about 10,000 of the updates of this test. */
+  private final RecentEvents events = new RecentEvents(32 << 10);
 
-  /** Adds a deletion in each of the revisions, after a change of the same key in the previous one. */
+  private static EventRow put(HistoryPosition prev, long version) {
+    return new EventRow(false, prev, 1, version, 0, KEY, KEY);
+  }
+
+  /** Adds an update in each of the revisions. */
   private void add(long from, long to) {
     StoreWrites batch = new StoreWrites();
     for (long revision = from; revision <= to; revision++) {
-      EventRow event = EventRow.delete(KEY, new HistoryPosition(revision - 1, 3));
-      batch.put(Tables.log(revision, 1), event.encode());
+      batch.put(Tables.log(revision, 0), put(new HistoryPosition(revision - 1, 0), 2).encode());
     }
     batch.put(Tables.latest(KEY), new byte[0]);
     events.add(batch);
@@ -29,40 +35,74 @@ final class RecentEventsTest {
 
   private List<Long> revisions(long from, long to, int countMax) {
     return events.read(new HistoryPosition(from, 0), to, countMax).orElseThrow().stream()
-        .map(header -> header.position().revision())
+        .map(link -> link.position().revision())
         .toList();
   }
 
+  private static List<Long> range(long from, long to) {
+    return LongStream.rangeClosed(from, to).boxed().toList();
+  }
+
   @Test
-  void eventsKeepTheirLinks() {
-    events.restartAfter(4);
-    add(5, 5);
-    RecentEvents.Header event = events.read(new HistoryPosition(5, 1), 5, 9).orElseThrow().get(0);
-    assertThat(event.position()).isEqualTo(new HistoryPosition(5, 1));
-    assertThat(event.event().prev()).isEqualTo(new HistoryPosition(4, 3));
-    assertThat(event.event().isDelete()).isTrue();
+  void eventsKeepTheirLinksAndCanBeReadFromEachPosition() {
+    SplittableRandom random = new SplittableRandom(1);
+    events.restartAfter(1);
+    StoreWrites batch = new StoreWrites();
+    List<EventLink> expected = new ArrayList<>();
+    HistoryPosition at = new HistoryPosition(1L << 50, 0);
+    for (int i = 0; i < 1_500; i++) {
+      at =
+          random.nextBoolean()
+              ? new HistoryPosition(at.revision(), at.sub() + 1 + random.nextInt(300))
+              : new HistoryPosition(at.revision() + 1 + random.nextInt(300), 0);
+      HistoryPosition prev =
+          new HistoryPosition(
+              at.revision() - random.nextLong(1L << random.nextInt(50)), random.nextInt(3));
+      EventRow event =
+          random.nextInt(5) == 0
+              ? EventRow.delete(KEY, random.nextBoolean() ? prev : HistoryPosition.NONE)
+              : put(prev, 2 + random.nextInt(16));
+      batch.put(Tables.log(at.revision(), at.sub()), event.encode());
+      expected.add(EventLink.of(at, event));
+    }
+    events.add(batch);
+
+    for (int i = 0; i + 2 <= expected.size(); i++) {
+      assertThat(events.read(expected.get(i).position(), at.revision(), 2))
+          .contains(expected.subList(i, i + 2));
+    }
+  }
+
+  @Test
+  void newKeysNeedNoMemory() {
+    events.restartAfter(1);
+    StoreWrites batch = new StoreWrites();
+    for (long revision = 2; revision < 50_000; revision++) {
+      batch.put(Tables.log(revision, 0), put(HistoryPosition.NONE, 1).encode());
+    }
+    events.add(batch);
+    assertThat(revisions(2, 50_000, 9)).isEmpty();
   }
 
   @Test
   void oldestEventsMakeRoomForNewOnes() {
     events.restartAfter(1);
-    add(2, 9);
-    assertThat(revisions(2, 9, 9)).isEqualTo(LongStream.rangeClosed(2, 9).boxed().toList());
-    add(10, 12);
-    assertThat(events.read(new HistoryPosition(4, 0), 9, 9)).isEmpty();
-    assertThat(revisions(5, 11, 9)).isEqualTo(LongStream.rangeClosed(5, 11).boxed().toList());
-    assertThat(revisions(7, 11, 2)).containsExactly(7L, 8L);
+    add(2, 9_000);
+    assertThat(revisions(2, 9_000, 99_999)).isEqualTo(range(2, 9_000));
+    add(9_001, 20_000);
+    assertThat(events.read(new HistoryPosition(9_000, 0), 20_000, 9)).isEmpty();
+    assertThat(revisions(12_000, 19_999, 99_999)).isEqualTo(range(12_000, 19_999));
+    assertThat(revisions(12_000, 19_999, 2)).containsExactly(12_000L, 12_001L);
   }
 
   @Test
   void discardedEventsAreMissing() {
     events.restartAfter(1);
-    add(2, 9);
-    events.discardBefore(5);
-    events.discardBefore(3);
-    assertThat(events.read(new HistoryPosition(4, 0), 9, 9)).isEmpty();
-    add(10, 12);
-    assertThat(revisions(5, 12, 9)).isEqualTo(LongStream.rangeClosed(5, 12).boxed().toList());
+    add(2, 9_000);
+    events.discardBefore(5_000);
+    events.discardBefore(3_000);
+    assertThat(events.read(new HistoryPosition(3_000, 0), 9_000, 9)).isEmpty();
+    assertThat(revisions(5_000, 9_000, 99_999)).isEqualTo(range(5_000, 9_000));
   }
 
   @Test
