@@ -21,10 +21,15 @@ public final class Meter {
     this.writtenBefore = subject.writtenBytes();
   }
 
-  /** Measures running clients for the given span, then stops them. Fails if a client doesn't stop within a minute. */
+  /**
+   * Measures running clients for the given span, then stops them. Fails if a client doesn't stop within a minute.
+   *
+   * <p>Then waits until the members are idle, for at most twice the span. Their CPU time therefore includes the work that
+   * they have deferred, such as compactions, and this work doesn't slow down the next system.
+   */
   public Reading measure(Tally tally, Span span) {
-    tally.pass(span.rampUp());
     Optional<Usage> before = subject.usage();
+    tally.pass(span.rampUp());
     long ownBefore = Usage.ownCpuMicros();
     long start = System.nanoTime();
     tally.measure();
@@ -32,8 +37,8 @@ public final class Meter {
     tally.stop();
     double seconds = (System.nanoTime() - start) / NANOS_PER_SECOND;
     long ownCpuMicros = Usage.ownCpuMicros() - ownBefore;
-    Optional<Usage> after = subject.usage();
     tally.awaitIdle(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+    Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
     return new Reading(seconds, ownCpuMicros, before, after, writtenBefore, subject.writtenBytes());
   }
 
@@ -60,7 +65,7 @@ public final class Meter {
       if (before.isPresent() && after.isPresent()) {
         Usage from = before.get();
         Usage to = after.get();
-        row.with("serverMicros", (double) (to.cpuMicros() - from.cpuMicros()) / operations);
+        row.with("serverMicros", (double) (to.cpuMicros() - from.cpuMicros()) / tally.allDone());
         row.with("residentMebibytes", to.residentBytes() / MIB);
       }
       if (writtenBefore.isPresent() && writtenAfter.isPresent()) {

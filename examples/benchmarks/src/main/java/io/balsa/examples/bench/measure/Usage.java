@@ -4,8 +4,11 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /**
  * The resource usage of processes since their start, as reported by Linux. Immutable.
@@ -15,6 +18,11 @@ import java.util.Optional;
 public record Usage(long cpuMicros, long residentBytes) {
   private static final long MICROS_PER_TICK = 10_000;
   private static final long KIB = 1024;
+
+  /** Processes are idle if they use at most a tenth of a processor during this time. */
+  private static final Duration IDLE_SAMPLE = Duration.ofMillis(200);
+
+  private static final long IDLE_MICROS_MAX = 20_000;
 
   /** The index of utime among the fields of {@code /proc/PID/stat} after the process name. The next field is stime. */
   private static final int UTIME = 11;
@@ -32,6 +40,21 @@ public record Usage(long cpuMicros, long residentBytes) {
     } catch (IOException e) {
       return Optional.empty(); // The report omits the figures.
     }
+  }
+
+  /** Returns the usage as soon as the processes are idle, or after the timeout. Empty if the usage is unknown. */
+  public static Optional<Usage> whenIdle(Supplier<Optional<Usage>> processes, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    Optional<Usage> last = processes.get();
+    while (last.isPresent() && System.nanoTime() - deadline < 0) {
+      LockSupport.parkNanos(IDLE_SAMPLE.toNanos());
+      Optional<Usage> next = processes.get();
+      if (next.isEmpty() || next.get().cpuMicros - last.get().cpuMicros <= IDLE_MICROS_MAX) {
+        return next;
+      }
+      last = next;
+    }
+    return last;
   }
 
   public static long ownCpuMicros() {
