@@ -1,7 +1,7 @@
 package io.balsa.raft;
 
+import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.GroupMetrics;
-import io.balsa.raft.driver.HostDriver;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
@@ -13,9 +13,9 @@ final class MeasuredProposal<R> extends PendingProposal<R> {
   private final GroupMetrics metrics;
   private final long startNanos = System.nanoTime();
 
-  MeasuredProposal(HostDriver host, GroupMetrics metrics) {
-    super(host);
-    this.metrics = metrics;
+  MeasuredProposal(GroupDriver<?> group) {
+    super(group);
+    this.metrics = group.metrics();
   }
 
   @Override

@@ -36,7 +36,7 @@ final class MemberRequest extends PendingProposal<Membership> {
   private final long startNanos = System.nanoTime();
 
   private MemberRequest(GroupDriver<?> group, Supplier<MembershipChange> change) {
-    super(group.driver());
+    super(group);
     this.group = group;
     this.change = change;
   }

@@ -1,6 +1,6 @@
 package io.balsa.raft;
 
-import io.balsa.raft.driver.HostDriver;
+import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.NodeFuture;
 import io.balsa.raft.driver.ProposalListener;
 import io.balsa.raft.model.EntryId;
@@ -11,8 +11,8 @@ import java.util.Optional;
 
 /** The future that {@link RaftNode#propose} returns. It is also the proposal's listener, which saves an allocation. */
 class PendingProposal<R> extends NodeFuture<Outcome<R>> implements ProposalListener<R> {
-  PendingProposal(HostDriver host) {
-    super(host);
+  PendingProposal(GroupDriver<?> group) {
+    super(group);
   }
 
   @Override

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 /**
  * One replica of one Raft group. Thread-safe. Methods don't block unless documented otherwise.
  *
- * <p>Futures complete on threads that all groups of the host share. Keep continuations short, or run them on an
+ * <p>Futures complete on the apply thread, so a continuation delays the node's next commands. Keep it short, or run it on an
  * executor of your own, for example with {@code thenAcceptAsync(callback, executor)}. On the node's threads,
  * {@code join} and {@code get} throw an {@link IllegalStateException}. If a continuation waits in another way, the
  * node logs a warning with its stack within a second.
@@ -75,8 +75,8 @@ public final class RaftNode<R> implements AutoCloseable {
   public CompletableFuture<Outcome<R>> propose(Bytes command) {
     PendingProposal<R> pending =
         driver.metrics().isEnabled()
-            ? new MeasuredProposal<>(driver.driver(), driver.metrics())
-            : new PendingProposal<>(driver.driver());
+            ? new MeasuredProposal<>(driver)
+            : new PendingProposal<>(driver);
     try {
       stateMachine.validate(command);
     } catch (RuntimeException e) {
@@ -167,7 +167,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * twice in a term.
    */
   public CompletableFuture<Outcome<Membership>> changeMembership(MembershipChange change) {
-    PendingProposal<Membership> pending = new PendingProposal<>(driver.driver());
+    PendingProposal<Membership> pending = new PendingProposal<>(driver);
     driver.changeMembership(change, pending);
     return pending;
   }

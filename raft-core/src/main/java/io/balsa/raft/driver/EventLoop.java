@@ -30,8 +30,8 @@ final class EventLoop implements Runnable {
    * an earlier deadline, that thread wakes "balsa-loop". Each time "balsa-loop" wakes up, it also drains the inbox, so
    * that a stuck I/O thread can't delay items indefinitely.
    *
-   * An iteration never blocks: it doesn't access the disk or call a state machine or a listener. It may complete the
-   * futures of rejected requests, so callbacks of these futures must not block.
+   * An iteration never blocks: it doesn't access the disk or call a state machine, a listener or the continuation of a
+   * future (NodeFuture).
    */
 
   /** The maximum number of items per iteration. The limit ensures that deadlines are also checked under high load. */

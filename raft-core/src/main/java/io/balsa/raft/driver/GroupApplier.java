@@ -47,7 +47,7 @@ final class GroupApplier<R> {
   private final GroupId group;
   private final StateMachine<R> stateMachine;
   private final LogView log;
-  private final Applier applyThread;
+  private final ApplyQueue applyQueue;
   private final FatalErrorHandler failStop;
   private final Set<EntryId> skipped;
   private final ProposalTable<R> proposals;
@@ -100,7 +100,7 @@ final class GroupApplier<R> {
     this.group = context.group();
     this.stateMachine = context.stateMachine();
     this.log = context.log();
-    this.applyThread = context.host().applier();
+    this.applyQueue = context.applyQueue();
     this.failStop = context.failStop();
     this.skipped = context.skipped();
     this.proposals = context.proposals();
@@ -122,14 +122,14 @@ final class GroupApplier<R> {
   /** Applies the range after all previously submitted work. Called only on the event loop. */
   void apply(ApplyRange range) {
     queue.add(new Work.Apply(range));
-    applyThread.execute(this::runQueuedWork);
+    applyQueue.execute(this::runQueuedWork);
   }
 
   /** Restores the snapshot after all submitted work. Call this on the event loop, before the log is reset. */
   void install(SnapshotMeta meta, Runnable onRestored) {
     pendingInstalls.incrementAndGet();
     queue.add(new Work.Install(meta, onRestored));
-    applyThread.execute(this::runQueuedWork);
+    applyQueue.execute(this::runQueuedWork);
   }
 
   /** Runs the reads as soon as the entry at {@code readIndex} is applied. Thread-safe. */
@@ -143,13 +143,13 @@ final class GroupApplier<R> {
       }
     }
     if (!held.isEmpty()) {
-      applyThread.execute(() -> runOrDefer(readIndex, held));
+      applyQueue.execute(() -> runOrDefer(readIndex, held));
     }
   }
 
   /** Captures the current state, so that it can be sent to a peer. Thread-safe. */
   CompletableFuture<Captured> capture() {
-    return applyThread.call(
+    return applyQueue.call(
         () -> {
           Invariant.check(!stopped, "%s has stopped", group);
           return new Captured(meta(), stateMachine.capture());
@@ -168,7 +168,7 @@ final class GroupApplier<R> {
 
   private void startRequestedSnapshot() {
     if (!compaction.requests().isEmpty()) {
-      applyThread.execute(
+      applyQueue.execute(
           () -> {
             if (applied.index() == 0) { // there is no state yet
               compaction.requests().onStarted();
@@ -182,7 +182,7 @@ final class GroupApplier<R> {
 
   /** Returns the id and the membership of the last applied entry. Thread-safe. */
   CompletableFuture<SnapshotMeta> lastAppliedMeta() {
-    return applyThread.call(this::meta);
+    return applyQueue.call(this::meta);
   }
 
   /** Prevents further calls to the state machine. Doesn't wait for a call that is in progress. Thread-safe. */
@@ -227,7 +227,7 @@ final class GroupApplier<R> {
           group,
           fromIndex);
       applyBatch(skipped.isEmpty() ? batch : isolateSkipped(batch));
-      applyThread.nextStep();
+      applyQueue.nextStep();
     }
   }
 
@@ -245,12 +245,12 @@ final class GroupApplier<R> {
   }
 
   private boolean isStopping() {
-    return stopped || applyThread.isStopped();
+    return stopped || applyQueue.isStopped();
   }
 
   /** Called regularly while the apply thread waits for disk space, so that the wait isn't reported as a stall. */
   private boolean isStoppingDuringWait() {
-    applyThread.nextStep();
+    applyQueue.nextStep();
     return isStopping();
   }
 
@@ -317,7 +317,7 @@ final class GroupApplier<R> {
   }
 
   private CommandResults<R> applyCommands(List<Entry> commands, EntryId through) {
-    CommandResults<R> results = new CommandResults<>(commands.size(), applyThread::nextStep);
+    CommandResults<R> results = new CommandResults<>(commands.size(), applyQueue::nextStep);
     try {
       Failpoints.at(RaftFailpoint.APPLY_BEFORE);
       StorageRetry.run(
@@ -352,7 +352,7 @@ final class GroupApplier<R> {
     long start = System.nanoTime();
     try {
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_INSTALL);
-      applyThread.<IOException>runUnmonitored(() -> restoreWithRetries(meta));
+      applyQueue.<IOException>runUnmonitored(() -> restoreWithRetries(meta));
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_INSTALL);
     } catch (StorageException.Retryable e) {
       stopped = true; // The group is being closed while the disk is full.
@@ -393,7 +393,7 @@ final class GroupApplier<R> {
    * Applies all submitted entries first. Called only on the event loop.
    */
   void abandonRequests() {
-    applyThread.execute(
+    applyQueue.execute(
         () -> {
           proposals.onRemoved();
           changes.onRemoved();

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 /**
  * The shared components of one group.
  *
+ * @param applyQueue runs all calls of the state machine
  * @param skipped the commands that this group must not apply
  * @param failStop stops the group after its state machine has failed
  * @param inbox passes inputs to the group's core through the event loop; thread-safe
@@ -23,6 +24,7 @@ record GroupContext<R>(
     PendingMembershipChanges changes,
     ReadTable reads,
     GroupSnapshots snapshots,
+    ApplyQueue applyQueue,
     GroupExecutors executors,
     GroupMetrics metrics,
     Set<EntryId> skipped,

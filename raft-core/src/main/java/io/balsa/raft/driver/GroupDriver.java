@@ -40,6 +40,9 @@ public final class GroupDriver<R> {
   private final PublishedStatus publishedStatus;
   private final CompletableFuture<Void> stopped;
 
+  /** Completes futures for the event loop. A queue of its own, because timeouts must not wait for the state machine. */
+  private final ApplyQueue completions;
+
   /** The tasks that must still run before the group stops, the latest first. */
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
 
@@ -57,7 +60,8 @@ public final class GroupDriver<R> {
     this.applier = applier;
     this.eventHandler = eventHandler;
     this.publishedStatus = publishedStatus;
-    this.stopped = new NodeFuture<>(driver);
+    this.completions = new ApplyQueue(context.host().applyThreads());
+    this.stopped = new NodeFuture<>(this);
   }
 
   public void propose(Bytes command, ProposalListener<R> listener) {
@@ -108,7 +112,7 @@ public final class GroupDriver<R> {
   }
 
   private <T> PendingRead<T> openRead(LongFunction<T> query) {
-    return context.reads().open(query, new NodeFuture<>(driver), host().clock().getAsLong());
+    return context.reads().open(query, new NodeFuture<>(this), host().clock().getAsLong());
   }
 
   /** Runs a query on the apply thread against the state of this replica, which may be stale. */
@@ -126,14 +130,14 @@ public final class GroupDriver<R> {
    * other node becomes the leader within an election timeout.
    */
   public CompletableFuture<Void> transferLeadership(NodeId target) {
-    CompletableFuture<Void> future = new NodeFuture<>(driver);
+    CompletableFuture<Void> future = new NodeFuture<>(this);
     host().inbox().put(new InboxItems.Transfer(eventHandler, target, future));
     return future;
   }
 
   /** Transfers leadership to the most suitable voter, if this node leads and another voter can replace it. */
   public CompletableFuture<Void> transferLeadership() {
-    CompletableFuture<Void> future = new NodeFuture<>(driver);
+    CompletableFuture<Void> future = new NodeFuture<>(this);
     host().inbox().put(new InboxItems.TransferToAny(eventHandler, future));
     return future;
   }
@@ -143,7 +147,7 @@ public final class GroupDriver<R> {
    * state contains.
    */
   public CompletableFuture<Long> takeSnapshot() {
-    CompletableFuture<Long> result = new NodeFuture<>(driver);
+    CompletableFuture<Long> result = new NodeFuture<>(this);
     applier.takeSnapshot(result);
     return result;
   }
@@ -153,13 +157,17 @@ public final class GroupDriver<R> {
    * future completes with at least one entry, or fails with a {@link io.balsa.raft.model.LogCompactedException}.
    */
   public CompletableFuture<List<Entry>> readLog(long fromIndex) {
-    CompletableFuture<List<Entry>> result = new NodeFuture<>(driver);
+    CompletableFuture<List<Entry>> result = new NodeFuture<>(this);
     applier.logReader().read(fromIndex, result);
     return result;
   }
 
-  public HostDriver driver() {
+  HostDriver driver() {
     return driver;
+  }
+
+  ApplyQueue completions() {
+    return completions;
   }
 
   public GroupId group() {
@@ -299,7 +307,8 @@ public final class GroupDriver<R> {
     awaitQuietly(removed);
     stop(new NodeStoppedException(context.group() + " was closed"));
     awaitQuietly(host().writer().barrier());
-    awaitQuietly(host().applier().call(() -> true));
+    awaitQuietly(context.applyQueue().call(() -> true));
+    awaitQuietly(completions.call(() -> true));
     try {
       context.executors().awaitIdle();
     } catch (InterruptedException e) {

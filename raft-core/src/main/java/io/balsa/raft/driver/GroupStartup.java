@@ -35,6 +35,7 @@ final class GroupStartup<R> {
   private final GroupId group;
   private final StateMachine<R> stateMachine;
   private final GroupSnapshots snapshots;
+  private final ApplyQueue applyQueue;
   private final Set<EntryId> skipped;
 
   GroupStartup(HostDriver driver, HostContext host, GroupId group, StateMachine<R> stateMachine) {
@@ -43,6 +44,7 @@ final class GroupStartup<R> {
     this.group = group;
     this.stateMachine = stateMachine;
     this.snapshots = new GroupSnapshots(group, host.snapshotStore());
+    this.applyQueue = new ApplyQueue(host.applyThreads());
     this.skipped = SkippedEntries.of(group);
   }
 
@@ -90,7 +92,7 @@ final class GroupStartup<R> {
     }
     Optional<EntryId> lastApplied =
         stateMachine instanceof DurableStateMachine<R> durable
-            ? Optional.of(HostDriver.await(host.applier().call(durable::lastApplied)))
+            ? Optional.of(HostDriver.await(applyQueue.call(durable::lastApplied)))
             : Optional.empty();
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(), lastApplied, initial);
@@ -100,12 +102,11 @@ final class GroupStartup<R> {
         .ifPresent(
             meta ->
                 HostDriver.await(
-                    host.applier()
-                        .call(
-                            () -> {
-                              GroupApplier.restoreFrom(snapshots, stateMachine, meta);
-                              return true;
-                            })));
+                    applyQueue.call(
+                        () -> {
+                          GroupApplier.restoreFrom(snapshots, stateMachine, meta);
+                          return true;
+                        })));
     Failpoints.at(RaftFailpoint.GROUP_AFTER_RECOVERY);
     return recovery;
   }
@@ -136,6 +137,7 @@ final class GroupStartup<R> {
             new PendingMembershipChanges(-firstId, config.proposalTimeoutNanos()),
             new ReadTable(firstId, config.readTimeoutNanos()),
             snapshots,
+            applyQueue,
             new GroupExecutors(host.executors()),
             new GroupMetrics(group),
             skipped,

@@ -20,7 +20,7 @@ record HostContext(
     PeerSender peerSender,
     HostPeers peers,
     LogWriter writer,
-    Applier applier,
+    ApplyThreads applyThreads,
     HostExecutors executors,
     SnapshotRateLimiter snapshotRate,
     LogStore logStore,

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +64,7 @@ public final class HostDriver implements AutoCloseable {
   private final AtomicReference<NodeStoppedException> stopReason = new AtomicReference<>();
 
   private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-  private final StallDetector stallDetector;
+  private final Watchdog watchdog = new Watchdog();
   private final AtomicBoolean waitReported = new AtomicBoolean();
 
   /** Whether the host exists only for one group, and therefore stops if this group fails. */
@@ -99,7 +100,7 @@ public final class HostDriver implements AutoCloseable {
             peerSender,
             peers,
             new LogWriter(logStore, peerSender, eventLoop::tryRun, this::fail, this::stopReason),
-            new Applier(this::fail, this::stopReason),
+            new ApplyThreads(watchdog, this::fail, this::stopReason),
             new HostExecutors(),
             new SnapshotRateLimiter(config.snapshotBytesPerSecond(), clock),
             logStore,
@@ -107,10 +108,17 @@ public final class HostDriver implements AutoCloseable {
             this::fail);
     threads.add(new Thread(eventLoop, "balsa-loop"));
     threads.add(new Thread(context.writer(), "balsa-log"));
-    threads.add(new Thread(context.applier(), "balsa-apply"));
-    this.stallDetector =
-        new StallDetector(self, List.of(eventLoop.monitor(), context.applier().monitor()));
-    threads.add(new Thread(stallDetector, "balsa-watchdog"));
+  }
+
+  private void startThreads() {
+    threads.forEach(Thread::start);
+    ApplyThreads applyThreads = context.applyThreads();
+    applyThreads.startWorker();
+    StallDetector.Worker loop = eventLoop.monitor();
+    new StallDetector(
+            context.self(),
+            () -> Stream.concat(Stream.of(loop), applyThreads.monitors().stream()).toList())
+        .startOn(watchdog);
   }
 
   /** Returns a new random id for each start of the host, so that peers can detect a restart. */
@@ -132,7 +140,7 @@ public final class HostDriver implements AutoCloseable {
       LogStore logStore,
       SnapshotStore snapshotStore) {
     HostDriver host = new HostDriver(self, config, transport, logStore, snapshotStore);
-    host.threads.forEach(Thread::start);
+    host.startThreads();
     try {
       logStore.claim(self);
       transport.start(host.new InboundHandler());
@@ -248,7 +256,13 @@ public final class HostDriver implements AutoCloseable {
   }
 
   private boolean isOwnThread() {
-    return threads.contains(Thread.currentThread()) || eventLoop.isRunningOnCurrentThread();
+    return threads.contains(Thread.currentThread())
+        || context.applyThreads().ownsCurrentThread()
+        || isOnEventLoop();
+  }
+
+  boolean isOnEventLoop() {
+    return eventLoop.isRunningOnCurrentThread();
   }
 
   /** Throws an {@link IllegalStateException} if the current thread would have to complete the awaited future itself. */
@@ -316,9 +330,9 @@ public final class HostDriver implements AutoCloseable {
     context.peerSender().close();
     context.inbox().close();
     context.writer().stop();
-    context.applier().stop();
+    context.applyThreads().stop();
     context.executors().shutDown();
-    stallDetector.stop();
+    watchdog.stop();
     groups.values().forEach(group -> group.stop(reason));
     stopping = null;
     return true;
@@ -329,6 +343,7 @@ public final class HostDriver implements AutoCloseable {
       for (Thread thread : threads) {
         thread.join();
       }
+      context.applyThreads().awaitEnd();
       if (!context.executors().awaitEnd()) {
         log.warn(
             "{}: log reads or snapshots didn't finish in time; closing the stores anyway",

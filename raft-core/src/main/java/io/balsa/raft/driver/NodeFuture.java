@@ -9,17 +9,39 @@ import java.util.concurrent.TimeoutException;
  * A future that a node completes on one of its own threads. The node would hang if such a thread waited for an
  * incomplete future. On these threads, {@code get} and {@code join} therefore throw {@link IllegalStateException} if
  * the future is incomplete. The same applies to all futures that are derived from this one.
+ *
+ * <p>The event loop serves all groups, so it never runs continuations: an apply thread completes the future instead.
  */
 public class NodeFuture<T> extends CompletableFuture<T> {
-  private final HostDriver host;
+  private final GroupDriver<?> group;
 
-  public NodeFuture(HostDriver host) {
-    this.host = host;
+  public NodeFuture(GroupDriver<?> group) {
+    this.group = group;
+  }
+
+  @Override
+  public boolean complete(T value) {
+    return group.driver().isOnEventLoop()
+        ? completeLater(() -> super.complete(value))
+        : super.complete(value);
+  }
+
+  @Override
+  public boolean completeExceptionally(Throwable failure) {
+    return group.driver().isOnEventLoop()
+        ? completeLater(() -> super.completeExceptionally(failure))
+        : super.completeExceptionally(failure);
+  }
+
+  private boolean completeLater(Runnable completion) {
+    boolean isFirst = !isDone();
+    group.completions().executeAlways(completion);
+    return isFirst;
   }
 
   @Override
   public <U> CompletableFuture<U> newIncompleteFuture() {
-    return new NodeFuture<>(host);
+    return new NodeFuture<>(group);
   }
 
   @Override
@@ -45,7 +67,7 @@ public class NodeFuture<T> extends CompletableFuture<T> {
 
   private void checkMayWait() {
     if (!isDone()) {
-      host.checkMayWait();
+      group.driver().checkMayWait();
     }
   }
 }

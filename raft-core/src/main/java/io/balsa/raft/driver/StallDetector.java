@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.NodeId;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -9,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread "balsa-watchdog". Warns if user code blocks a thread that all groups of the host need: within a second if the
- * thread waits, and after five seconds if it is running, because a busy machine can be the only cause of a short delay.
+ * Warns if user code blocks a thread of the host: within a second if the thread waits, and after five seconds if it is
+ * running, because a busy machine can be the only cause of a short delay. Runs on the {@link Watchdog}.
  */
-final class StallDetector implements Runnable {
+final class StallDetector {
   private static final Logger log = LoggerFactory.getLogger(StallDetector.class);
   private static final long INTERVAL_MILLIS = 250;
 
@@ -25,8 +26,8 @@ final class StallDetector implements Runnable {
   private static final int CHECKS_RUNNING = 20;
 
   private final NodeId self;
-  private final List<Worker> workers;
-  private boolean stopped;
+  private final Supplier<List<Worker>> workers;
+  private long checkedNanos = System.nanoTime();
 
   static final class Worker {
     private final Activity activity;
@@ -57,40 +58,32 @@ final class StallDetector implements Runnable {
     }
   }
 
-  StallDetector(NodeId self, List<Worker> workers) {
+  StallDetector(NodeId self, Supplier<List<Worker>> workers) {
     this.self = self;
     this.workers = workers;
   }
 
-  @Override
-  public synchronized void run() {
-    try {
-      while (!stopped) {
-        long start = System.nanoTime();
-        wait(INTERVAL_MILLIS);
-        check(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  synchronized void stop() {
-    stopped = true;
-    notifyAll();
+  void startOn(Watchdog watchdog) {
+    watchdog.every(
+        Duration.ofMillis(INTERVAL_MILLIS),
+        () -> {
+          long elapsedNanos = System.nanoTime() - checkedNanos;
+          checkedNanos += elapsedNanos;
+          check(TimeUnit.NANOSECONDS.toMillis(elapsedNanos));
+        });
   }
 
   /** Checks all threads once, if the time since the last check is normal. */
   void check(long elapsedMillis) {
     if (elapsedMillis < LATE_MILLIS) {
-      workers.forEach(this::check);
+      workers.get().forEach(this::check);
     }
   }
 
   private void check(Worker worker) {
     Thread thread = worker.thread.get();
     worker.check(thread != null && thread.getState() != Thread.State.RUNNABLE);
-    if (thread == null || worker.isReported || stopped) {
+    if (thread == null || worker.isReported) {
       return;
     }
     if (worker.checksWaiting >= CHECKS_WAITING) {
@@ -108,7 +101,7 @@ final class StallDetector implements Runnable {
     }
     worker.isReported = true;
     log.warn(
-        "{}: the thread {} has been {} in one task for {} ms, and all groups of this node wait for"
+        "{}: the thread {} has been {} in one task for {} ms, and requests are waiting for"
             + " it. If the stack shows a callback of your application, move it to an executor of"
             + " your own, for example with thenAcceptAsync(callback, executor). Otherwise, the"
             + " machine is probably overloaded",

@@ -13,7 +13,8 @@ import java.util.List;
  * The replicated state. It must be deterministic: the same entries must produce the same results on every node.
  *
  * <p>All methods are called on the apply thread, one at a time, except {@link #validate} and
- * {@link DurableStateMachine#flush}.
+ * {@link DurableStateMachine#flush}. Each call sees the effects of the previous ones, so the state needs no lock. The host
+ * can replace the apply thread between two calls, and can run the state machines of different groups at the same time.
  *
  * <p><b>Exceptions.</b> A state machine refuses a command with a {@link CommandRefusedException}. Any other exception
  * stops this replica of the group, because its state may be incomplete. The cause may be local, such as a failed disk,
@@ -22,8 +23,8 @@ import java.util.List;
  *
  * <p><b>Full disks.</b> A state machine that stores its state on disk may throw a
  * {@link io.balsa.raft.model.StorageException.Retryable} from {@link #apply}, {@link #applyAll} or {@link #restore}.
- * The node then waits for space and repeats the call, but without the commands that already have a result. All groups
- * of the host wait, because they share the apply thread.
+ * The node then waits for space and repeats the call, but without the commands that already have a result. Other groups
+ * of the host continue.
  *
  * @param <R> the result of a command
  */

@@ -113,8 +113,8 @@ final class StallDetectorTest {
   }
 
   private StallDetector detectorOf(Supplier<Thread> thread) {
-    return new StallDetector(
-        NodeId.of("n1"), List.of(new StallDetector.Worker(activity, thread::get)));
+    List<StallDetector.Worker> workers = List.of(new StallDetector.Worker(activity, thread::get));
+    return new StallDetector(NodeId.of("n1"), () -> workers);
   }
 
   private static void check(StallDetector detector, int times) {

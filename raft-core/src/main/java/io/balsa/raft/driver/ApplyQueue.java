@@ -1,0 +1,109 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.model.NodeStoppedException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tasks of one group that call user code. They run on the host's {@link ApplyThreads}, in order and one at a time. The
+ * queue is unbounded: its producers limit their tasks.
+ */
+final class ApplyQueue {
+
+  /**
+   * @param isMonitored whether a long task is reported as a stall
+   * @param onDiscarded called instead of {@code body} if the host stops first
+   */
+  record Task(Runnable body, boolean isMonitored, Consumer<NodeStoppedException> onDiscarded) {}
+
+  private final ApplyThreads threads;
+
+  // ApplyThreads accesses the next two fields, under its lock.
+  final Queue<Task> tasks = new ArrayDeque<>(1);
+
+  /** Whether this queue waits for a thread, or one of its tasks is running. */
+  boolean isScheduled;
+
+  /** The activity of the thread that runs the current task. Accessed only by this thread. */
+  private @Nullable Activity activity;
+
+  ApplyQueue(ApplyThreads threads) {
+    this.threads = threads;
+  }
+
+  /** Runs the task, unless the host stops first. An exception in the task stops the host. Thread-safe. */
+  void execute(Runnable body) {
+    threads.submit(this, new Task(body, true, reason -> {}));
+  }
+
+  /** Like {@link #execute}, but if the host stops first, the task runs on the thread that discards it. */
+  void executeAlways(Runnable body) {
+    threads.submit(this, new Task(body, true, reason -> body.run()));
+  }
+
+  /** Runs a task that may take long, such as a recovery. The future completes with its result or exception. Thread-safe. */
+  <T> CompletableFuture<T> call(Callable<T> body) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable run =
+        () -> {
+          try {
+            result.complete(body.call());
+          } catch (Exception | Error e) {
+            result.completeExceptionally(e);
+          }
+        };
+    threads.submit(this, new Task(run, false, result::completeExceptionally));
+    return result;
+  }
+
+  /** Runs a task of this queue on the current thread. */
+  void run(Task task, Activity ofThread) {
+    activity = task.isMonitored() ? ofThread : null;
+    begin();
+    task.body().run();
+    end();
+  }
+
+  /** Reports that the current task has made progress. Called only by a task. */
+  void nextStep() {
+    if (activity != null) {
+      activity.nextStep();
+    }
+  }
+
+  /** Runs a slow part of the current task without reporting it as a stall. Called only by a task. */
+  <E extends Exception> void runUnmonitored(LongStep<E> step) throws E {
+    end();
+    try {
+      step.run();
+    } finally {
+      begin();
+    }
+  }
+
+  private void begin() {
+    if (activity != null) {
+      activity.begin();
+    }
+  }
+
+  private void end() {
+    if (activity != null) {
+      activity.end();
+    }
+  }
+
+  @FunctionalInterface
+  interface LongStep<E extends Exception> {
+    void run() throws E;
+  }
+
+  /** Returns whether the host has stopped. Thread-safe. */
+  boolean isStopped() {
+    return threads.isStopped();
+  }
+}
