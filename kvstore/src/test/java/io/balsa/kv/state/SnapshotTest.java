@@ -93,6 +93,25 @@ class SnapshotTest {
   }
 
   @Test
+  void replacedDatabaseIsDeletedWhenItsLastReaderHasFinished() throws IOException {
+    RecordedLog log = new RecordedLog(33, 100);
+    Path files = dir.resolve("b");
+    try (KvStateMachine source = KvStateMachine.open(dir.resolve("a"), CONFIG);
+        KvStateMachine target = KvStateMachine.open(files, CONFIG)) {
+      log.applyAllThrough(source, 10, 100);
+      restore(target, log.entry(100).id(), capture(source));
+      assertThat(files.resolve("db-1")).doesNotExist();
+
+      ReadView reader = target.view();
+      restore(target, log.entry(100).id(), capture(source));
+      assertThat(files.resolve("db-2")).isNotEmptyDirectory();
+      reader.close();
+      assertThat(files.resolve("db-2")).doesNotExist();
+      assertThat(target.hashKv(0)).isEqualTo(source.hashKv(0));
+    }
+  }
+
+  @Test
   void restoredStateSurvivesRestart() throws IOException {
     RecordedLog log = new RecordedLog(32, 300);
     EntryId covered = new EntryId(90, 305);

@@ -89,6 +89,7 @@ final class RocksDatabase {
   private final RocksDB db;
   private final ColumnFamilies columns;
   private final FileStore disk;
+  private volatile Runnable afterFree = () -> {};
 
   // The following fields are guarded by `this`.
   private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
@@ -221,7 +222,13 @@ final class RocksDatabase {
           e);
     }
     closeOptions();
+    afterFree.run();
     freed.countDown();
+  }
+
+  /** Sets a task for the thread that releases the last reference. The caller must hold a reference. */
+  void whenFreed(Runnable task) {
+    afterFree = task;
   }
 
   private void closeOptions() {

@@ -211,11 +211,11 @@ public final class RocksStore implements OrderedStore {
         throw e;
       }
       database = incoming;
+      replaced.whenFreed(() -> delete(replaced.path()));
       replaced.release();
     } finally {
       replaced.release();
     }
-    deleteIfUnused(replaced);
   }
 
   /** Writes a received snapshot to the directory of the next database. Deletes the files again if an error occurs. */
@@ -245,10 +245,14 @@ public final class RocksStore implements OrderedStore {
     }
   }
 
-  /** If readers still use the replaced database, its files are deleted at the next start. */
-  private static void deleteIfUnused(RocksDatabase replaced) throws IOException {
-    if (replaced.awaitFreed(0, TimeUnit.SECONDS)) {
-      FileTree.delete(replaced.path());
+  private void delete(Path replaced) {
+    if (database == null) {
+      return; // The directory is no longer locked. The next start deletes the files.
+    }
+    try {
+      FileTree.delete(replaced);
+    } catch (IOException e) {
+      LOG.warn("can't delete the replaced database {}; the next start tries again", replaced, e);
     }
   }
 
