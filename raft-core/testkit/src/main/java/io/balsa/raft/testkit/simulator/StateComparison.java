@@ -36,7 +36,8 @@ final class StateComparison {
   private static final String COPY_MISTAKE =
       "save or capture doesn't copy all collections and mutable objects of the state. The snapshot"
           + " is written later, so it contains the changes of further commands";
-  private static final String RESET_MISTAKE = "load or restore keeps a part of the previous state";
+  private static final String RESET_MISTAKE =
+      "load or restore doesn't set or clear all fields, so a part of the previous state remains";
 
   /** A state machine that isn't deterministic can reach the same wrong state several times in a row. */
   private static final int REPLAYS_MAX = 10;
