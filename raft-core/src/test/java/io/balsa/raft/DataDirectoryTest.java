@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import java.io.IOException;
@@ -31,17 +30,12 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void damagedIdIsReportedAndCanBeWrittenAgain() throws IOException {
+  void damagedIdIsWrittenAgain() throws IOException {
     start("n1").close();
     Path owner = directory.resolve("owner");
     String line = Files.readString(owner);
     Files.writeString(owner, line.replace("n1", "n2"));
 
-    assertThatThrownBy(() -> start("n2"))
-        .isInstanceOf(DataCorruptionException.class)
-        .hasMessageContaining("delete the file");
-
-    Files.delete(owner);
     start("n1").close();
     assertThat(owner).hasContent(line);
   }

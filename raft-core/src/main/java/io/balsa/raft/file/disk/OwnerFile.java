@@ -2,22 +2,25 @@ package io.balsa.raft.file.disk;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code owner} in the directory of a log store. It names the node whose votes and acknowledgements the log
  * contains, in one line such as {@code balsa node n1, checksum 0123abcd}.
  */
 public final class OwnerFile {
+  private static final Logger log = LoggerFactory.getLogger(OwnerFile.class);
   private static final String NAME = "owner";
   private static final Pattern LINE =
       Pattern.compile("balsa node ([!-~]+), checksum [0-9a-f]{8}\n");
@@ -29,35 +32,33 @@ public final class OwnerFile {
   public static void claim(Disk disk, Path directory, NodeId node) {
     Path file = directory.resolve(NAME);
     try {
-      if (!disk.exists(file)) {
+      Optional<String> owner = disk.exists(file) ? read(disk, file) : Optional.empty();
+      if (owner.isEmpty()) {
         disk.replace(directory, NAME, line(node.value()).getBytes(ISO_8859_1));
-        return;
-      }
-      String owner = read(disk, file);
-      if (!owner.equals(node.value())) {
+      } else if (!owner.get().equals(node.value())) {
         throw new InvalidConfigException(
-            ("the log in %1$s belongs to node %2$s, so %3$s can't use it: it contains the votes of %2$s."
+            ("the log in %1$s belongs to node %2$s, so %3$s can't use it: it may contain votes of %2$s."
                     + " Start %3$s with its own directory, or with an empty one if %3$s is new")
-                .formatted(directory, owner, node));
+                .formatted(directory, owner.get(), node));
       }
     } catch (IOException e) {
       throw new StorageException("can't use " + file + ": " + e, e);
     }
   }
 
-  private static String read(Disk disk, Path path) throws IOException {
+  /** Returns nothing if the file is damaged. The log itself is complete without it. */
+  private static Optional<String> read(Disk disk, Path path) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
     try (DiskFile file = disk.open(path, Disk.Access.READ)) {
       file.readFully(bytes, 0);
     }
     String text = new String(bytes.array(), 0, bytes.position(), ISO_8859_1);
     Matcher parts = LINE.matcher(text);
-    if (!parts.matches() || !text.equals(line(parts.group(1)))) {
-      throw new DataCorruptionException(
-          path
-              + " is damaged. If this directory belongs to this node, delete the file and start again");
+    if (parts.matches() && text.equals(line(parts.group(1)))) {
+      return Optional.of(parts.group(1));
     }
-    return parts.group(1);
+    log.warn("{} is damaged; writing it again with the id of this node. No data is lost", path);
+    return Optional.empty();
   }
 
   private static String line(String owner) {
