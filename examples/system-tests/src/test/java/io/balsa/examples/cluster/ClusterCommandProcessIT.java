@@ -1,7 +1,9 @@
 package io.balsa.examples.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -9,6 +11,7 @@ import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -33,10 +36,12 @@ class ClusterCommandProcessIT {
   @Test
   void membersCanBeKilledPausedStoppedAndRestarted() {
     up();
-    assertThat(dir().resolve("n1").resolve("log"))
-        .content()
-        .contains("ready to serve client requests")
-        .doesNotContain(" DEBUG ");
+    Path log = dir().resolve("n1").resolve("log");
+    Await.until( // A member is healthy a moment before it has published its URLs.
+        "n1 is ready",
+        Duration.ofSeconds(60),
+        () -> contentOf(log.toFile()).contains("ready to serve client requests"));
+    assertThat(log).content().doesNotContain(" DEBUG ");
     assertThat(cluster("status").out()).containsPattern("n1 .*running.*").doesNotContain("stopped");
     assertThat(cluster("up").err()).contains("is already running");
 
