@@ -158,18 +158,28 @@ public final class ReloadingTls implements TlsContexts {
    * later changes can fall back to earlier contexts.
    */
   private Contexts loadFirst() {
-    Map<Path, Bytes> files = read();
+    Map<Path, Bytes> files = readDuringReplacement();
     while (true) {
       try {
         return load(files);
       } catch (InvalidConfigException e) {
         LockSupport.parkNanos(REPLACEMENT_NANOS);
-        Map<Path, Bytes> changed = read();
+        Map<Path, Bytes> changed = readDuringReplacement();
         if (changed.equals(files)) {
           throw e;
         }
         files = changed;
       }
+    }
+  }
+
+  /** Tries twice, because some tools delete a file before they write its successor. */
+  private Map<Path, Bytes> readDuringReplacement() {
+    try {
+      return read();
+    } catch (InvalidConfigException e) {
+      LockSupport.parkNanos(REPLACEMENT_NANOS);
+      return read();
     }
   }
 
