@@ -28,7 +28,7 @@ final class ApplyThreads {
    */
   private static final Duration PATIENCE = Duration.ofMillis(20);
 
-  /** If this many groups are blocked, the others wait as well. */
+  /** If this many queues are blocked, all others wait as well. */
   private static final int WORKERS_MAX = 32;
 
   private final Watchdog watchdog;
@@ -53,8 +53,8 @@ final class ApplyThreads {
   /** Starts a worker: the first one, or one that replaces a blocked worker. */
   synchronized void startWorker() {
     Worker worker = new Worker();
+    worker.start(); // First, because it fails if the process has too many threads.
     workers.add(worker);
-    worker.start();
   }
 
   void submit(ApplyQueue queue, Task task) {
@@ -181,6 +181,9 @@ final class ApplyThreads {
           Task task = nextTask(this);
           if (task != null) {
             Objects.requireNonNull(queue).run(task, activity);
+            // If user code has set the flag, it must neither affect another group nor prevent
+            // parking.
+            var unused = Thread.interrupted();
           } else if (isNeeded) {
             LockSupport.park(this);
           }

@@ -38,10 +38,8 @@ public final class GroupDriver<R> {
   private final GroupApplier<R> applier;
   private final GroupEventHandler<R> eventHandler;
   private final PublishedStatus publishedStatus;
+  private final Completions completions;
   private final CompletableFuture<Void> stopped;
-
-  /** Completes futures for the event loop. A queue of its own, because timeouts must not wait for the state machine. */
-  private final ApplyQueue completions;
 
   /** The tasks that must still run before the group stops, the latest first. */
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
@@ -60,14 +58,14 @@ public final class GroupDriver<R> {
     this.applier = applier;
     this.eventHandler = eventHandler;
     this.publishedStatus = publishedStatus;
-    this.completions = new ApplyQueue(context.host().applyThreads());
+    this.completions = new Completions(context.host().applyThreads());
     this.stopped = new NodeFuture<>(this);
   }
 
   public void propose(Bytes command, ProposalListener<R> listener) {
     if (command.size() > host().config().commandBytesMax()) {
       listener.onRejected(RejectReason.TOO_LARGE, Optional.empty());
-    } else if (!host().inbox().offer(new InboxItems.Proposal<>(eventHandler, command, listener))) {
+    } else if (!offer(new InboxItems.Proposal<>(eventHandler, command, listener))) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
   }
@@ -79,7 +77,7 @@ public final class GroupDriver<R> {
    */
   public void changeMembership(MembershipChange change, ProposalListener<Membership> listener) {
     change.endpoints().values().forEach(host().peerSender()::checkEndpoint);
-    if (!host().inbox().offer(new InboxItems.Change(eventHandler, change, listener))) {
+    if (!offer(new InboxItems.Change(eventHandler, change, listener))) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
   }
@@ -104,8 +102,7 @@ public final class GroupDriver<R> {
 
   private <T> CompletableFuture<T> read(LongFunction<T> query, boolean byLease) {
     PendingRead<T> read = openRead(query);
-    if (!read.isFinished()
-        && !host().inbox().offer(new InboxItems.Read(eventHandler, read, byLease))) {
+    if (!read.isFinished() && !offer(new InboxItems.Read(eventHandler, read, byLease))) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
     }
     return read.future();
@@ -166,7 +163,7 @@ public final class GroupDriver<R> {
     return driver;
   }
 
-  ApplyQueue completions() {
+  Completions completions() {
     return completions;
   }
 
@@ -308,7 +305,7 @@ public final class GroupDriver<R> {
     stop(new NodeStoppedException(context.group() + " was closed"));
     awaitQuietly(host().writer().barrier());
     awaitQuietly(context.applyQueue().call(() -> true));
-    awaitQuietly(completions.call(() -> true));
+    awaitQuietly(completions.barrier());
     try {
       context.executors().awaitIdle();
     } catch (InterruptedException e) {
@@ -346,6 +343,11 @@ public final class GroupDriver<R> {
         ? Optional.of(
             new GroupMessage(group(), PreVoteResponse.excluded(status.term(), membership.id())))
         : Optional.empty();
+  }
+
+  /** Passes a request to the event loop. Returns false if too many requests or outcomes are waiting. */
+  private boolean offer(InboxItem request) {
+    return !completions.isFull() && host().inbox().offer(request);
   }
 
   private HostContext host() {

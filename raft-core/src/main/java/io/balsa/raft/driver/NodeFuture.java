@@ -35,7 +35,7 @@ public class NodeFuture<T> extends CompletableFuture<T> {
 
   private boolean completeLater(Runnable completion) {
     boolean isFirst = !isDone();
-    group.completions().executeAlways(completion);
+    group.completions().add(completion);
     return isFirst;
   }
 

@@ -15,6 +15,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
@@ -22,7 +23,9 @@ import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -134,7 +137,43 @@ final class GroupIsolationTest {
   /** The event loop rejects the command. It also sends the heartbeats of all groups. */
   @Test
   void blockingContinuationOfARejection() throws Exception {
+    blockRejectionsOf(host.openGroup(TROUBLED, new Sum(), TestCluster.IDS));
+    assertOthersWork();
+  }
+
+  /** The blocked group must not fill the heap with outcomes that it can't report. */
+  @Test
+  void requestsBehindABlockedContinuationAreLimited() throws Exception {
     RaftNode<Long> leaderless = host.openGroup(TROUBLED, new Sum(), TestCluster.IDS);
+    blockRejectionsOf(leaderless);
+    List<CompletableFuture<Outcome<Long>>> waiting = new ArrayList<>();
+    while (waiting.size() < Completions.WAITING_MAX) {
+      IntStream.range(0, 1_000).forEach(i -> waiting.add(leaderless.propose(Bytes.ofLong(1))));
+      resultOf(others.get(0).propose(Bytes.ofLong(0))); // The event loop has rejected them all.
+    }
+
+    assertThat(leaderless.propose(Bytes.ofLong(1)))
+        .isCompletedWithValue(new Outcome.Rejected<>(RejectReason.OVERLOADED, Optional.empty()));
+    assertThat(leaderless.readBarrier()).isCompletedExceptionally();
+
+    hasEnded.complete(null);
+    assertThat(get(waiting.get(waiting.size() - 1))).isInstanceOf(Outcome.Rejected.class);
+  }
+
+  @Test
+  void interruptDoesNotReachTheNextTask() throws Exception {
+    get(
+        open(new Sum())
+            .query(
+                ReadMode.LOCAL,
+                () -> {
+                  Thread.currentThread().interrupt();
+                  return true;
+                }));
+    assertThat(get(others.get(0).query(ReadMode.LOCAL, Thread::interrupted))).isFalse();
+  }
+
+  private void blockRejectionsOf(RaftNode<Long> leaderless) {
     Thread test = Thread.currentThread();
     while (!hasBegun.isDone()) {
       // If the rejection comes first, the continuation runs on this thread.
@@ -149,7 +188,6 @@ final class GroupIsolationTest {
                   });
       var unused = CompletableFuture.anyOf(continued, hasBegun).join();
     }
-    assertOthersWork();
   }
 
   @Test
