@@ -40,8 +40,7 @@ record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
     @Override
     public ListPage parse(InputStream stream) {
       try {
-        byte[] bytes = stream.readNBytes(stream.available());
-        CodedInputStream message = CodedInputStream.newInstance(bytes);
+        CodedInputStream message = CodedInputStream.newInstance(stream);
         if (isStreamed && message.readTag() != 0) {
           var unused = message.pushLimit(message.readRawVarint32());
         }

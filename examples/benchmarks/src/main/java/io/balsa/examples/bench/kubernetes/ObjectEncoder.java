@@ -5,6 +5,7 @@ import com.google.protobuf.UnknownFieldSet;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.UUID;
 
 /**
  * Encodes generated objects as API servers store them: the magic bytes {@code k8s\0}, and a protobuf message with the
@@ -61,7 +62,9 @@ final class ObjectEncoder {
 
   /** @param update changes with every write, like the time of a heartbeat */
   ByteString encode(Resource resource, int index, long update) {
-    String uid = String.format("%08x-0000-4000-8000-%012x", index * 0x9e3779b9, update >>> 20);
+    String uid =
+        new UUID((long) (index * 0x9e3779b9) << 32 | 0x4000, Long.MIN_VALUE | update >>> 20)
+            .toString();
     ByteString metadata =
         message(
             resource.name(index), "", resource.namespace(index), "", uid, Long.toString(update));

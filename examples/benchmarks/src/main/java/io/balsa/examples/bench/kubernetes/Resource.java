@@ -51,15 +51,18 @@ enum Resource {
           "volumeattachments");
 
   private static final int NAMESPACES = 50;
+  private static final int INDEX_DIGITS = 7;
 
   final String apiVersion;
   final String kind;
   final int bytes;
   final boolean isCached;
-  private final String folder;
+  private final ByteString prefix;
+  private final String namePrefix;
 
   Resource(String folder, String apiVersion, String kind, int bytes, boolean isCached) {
-    this.folder = folder;
+    this.prefix = prefix(folder);
+    this.namePrefix = kind.toLowerCase(Locale.ROOT) + "-";
     this.apiVersion = apiVersion;
     this.kind = kind;
     this.bytes = bytes;
@@ -72,7 +75,7 @@ enum Resource {
   }
 
   ByteString prefix() {
-    return prefix(folder);
+    return prefix;
   }
 
   /** Returns the key after all keys with this prefix, which must end in a slash. */
@@ -85,7 +88,8 @@ enum Resource {
   }
 
   String name(int index) {
-    return String.format(Locale.ROOT, "%s-%07d", kind.toLowerCase(Locale.ROOT), index);
+    String digits = Integer.toString(index);
+    return namePrefix + "0".repeat(Math.max(0, INDEX_DIGITS - digits.length())) + digits;
   }
 
   ByteString key(int index) {

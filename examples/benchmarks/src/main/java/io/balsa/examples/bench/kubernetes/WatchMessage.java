@@ -35,8 +35,7 @@ record WatchMessage(boolean isCreated, boolean isCanceled, long[] revisions) {
     @Override
     public WatchMessage parse(InputStream stream) {
       try {
-        byte[] bytes = stream.readNBytes(stream.available());
-        CodedInputStream message = CodedInputStream.newInstance(bytes);
+        CodedInputStream message = CodedInputStream.newInstance(stream);
         boolean created = false;
         boolean canceled = false;
         long[] revisions = NONE;
