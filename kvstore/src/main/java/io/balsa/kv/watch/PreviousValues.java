@@ -9,11 +9,15 @@ import io.balsa.kv.state.rows.HistoryPosition;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adds {@code prev_kv} to events. Keeps the newest small values of recently changed keys, so that the next change of such a key
  * needs no lookup in the history. Not thread-safe.
+ *
+ * <p>The nodes of Kubernetes renew their leases in a cycle. If the cycle doesn't fit, LRU evicts each value before its
+ * next use. A full cache therefore admits a new key only in place of an unused one (CLOCK, with a slow hand).
  */
 final class PreviousValues {
   /** The approximate memory of an entry without its key and its value. */
@@ -25,15 +29,20 @@ final class PreviousValues {
    */
   private static final int ENTRY_BYTES_MAX = 2 << 10;
 
-  private final EventSource history;
-  private final long bytesMax;
+  /** A full cache checks its oldest entry for one in this number of new keys. */
+  private static final int MISSES_PER_CHECK = 8;
 
-  /** The values by key. The least recently used ones come first. A value may be outdated. */
-  private final Map<ByteString, Saved> byKey = new LinkedHashMap<>(16, 0.75f, true);
+  private final EventSource history;
+  private final LongSupplier bytesMax;
+
+  /** The values by key, in the order in which they are checked for eviction. A value may be outdated. */
+  private final Map<ByteString, Saved> byKey = new LinkedHashMap<>();
 
   private long bytes;
+  private int misses;
 
-  PreviousValues(EventSource history, long bytesMax) {
+  /** @param bytesMax supplies the memory limit, which may change */
+  PreviousValues(EventSource history, LongSupplier bytesMax) {
     this.history = history;
     this.bytesMax = bytesMax;
   }
@@ -50,6 +59,9 @@ final class PreviousValues {
     private long modRevision;
     private long version;
     private long lease;
+
+    /** Whether the key has changed since its admission or its last check. */
+    private boolean isUsed;
 
     Saved(int keyBytes) {
       this.keyBytes = keyBytes;
@@ -111,15 +123,40 @@ final class PreviousValues {
       byKey.remove(kv.getKey());
       return;
     }
-    Saved saved = old;
-    if (saved == null) {
-      saved = new Saved(kv.getKey().size());
+    if (old != null) {
+      old.set(kv);
+      old.isUsed = true;
+      bytes += old.memoryBytes();
+    } else if (makeRoom(OVERHEAD_BYTES + size)) {
+      Saved saved = new Saved(kv.getKey().size());
+      saved.set(kv);
       // A copy, because the key may be part of a large buffer.
       byKey.put(ByteString.copyFrom(kv.getKey().asReadOnlyByteBuffer()), saved);
+      bytes += saved.memoryBytes();
     }
-    saved.set(kv);
-    bytes += saved.memoryBytes();
-    while (bytes > bytesMax) {
+  }
+
+  /** Returns whether a new entry of this size fits, possibly after the eviction of the oldest one. */
+  private boolean makeRoom(long entryBytes) {
+    long limit = bytesMax.getAsLong() - entryBytes;
+    if (bytes > limit && !byKey.isEmpty() && ++misses % MISSES_PER_CHECK == 0) {
+      Map.Entry<ByteString, Saved> oldest = byKey.entrySet().iterator().next();
+      Saved saved = oldest.getValue();
+      byKey.remove(oldest.getKey());
+      if (saved.isUsed) {
+        saved.isUsed = false;
+        byKey.put(oldest.getKey(), saved);
+      } else {
+        bytes -= saved.memoryBytes();
+      }
+    }
+    return bytes <= limit;
+  }
+
+  /** Evicts entries while the cache exceeds its limit, because values have grown or the limit has shrunk. */
+  void trim() {
+    long limit = bytesMax.getAsLong();
+    while (bytes > limit) {
       Iterator<Saved> oldest = byKey.values().iterator();
       bytes -= oldest.next().memoryBytes();
       oldest.remove();

@@ -14,7 +14,7 @@ import java.time.Duration;
  * @param liveQueueBytesMax the maximum size of the live events that are queued for the hub; if it is exceeded, the hub
  *     reads the events from the history
  * @param previousValueBytesMax the memory for values of recently changed keys, which are the {@code prev_kv} of the next
- *     changes
+ *     changes. They also borrow the memory for watches while it is free
  * @param progressInterval the interval of progress notifications for idle watchers that requested them
  */
 public record WatchConfig(

@@ -8,6 +8,7 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -90,11 +91,17 @@ final class WatchDispatcher {
 
   private long position;
 
-  WatchDispatcher(EventSource source, WatchConfig config, LongFunction<ResponseHeader> headers) {
+  /** @param watches the memory for watchers. Previous values may use its free part */
+  WatchDispatcher(
+      EventSource source,
+      WatchConfig config,
+      LongFunction<ResponseHeader> headers,
+      MemoryBudget watches) {
     this.source = source;
     this.config = config;
     this.headers = headers;
-    this.previousValues = new PreviousValues(source, config.previousValueBytesMax());
+    this.previousValues =
+        new PreviousValues(source, () -> config.previousValueBytesMax() + watches.lendableBytes());
     this.position = source.currentRevision();
   }
 
@@ -179,6 +186,7 @@ final class WatchDispatcher {
     long id = request.getWatchId() != 0 ? request.getWatchId() : stream.nextId();
     Watcher watcher = new Watcher(stream, id, range, request);
     stream.watchers.put(id, watcher);
+    previousValues.trim();
     watcherCount.incrementAndGet();
     stream.send(watcher.response().setHeader(headers.apply(current)).setCreated(true).build());
     skipToCurrentRevision();
@@ -348,6 +356,7 @@ final class WatchDispatcher {
       bytes += addPending(revisions.get(to));
       to++;
     }
+    previousValues.trim();
     position = firstRevision + (to - from) - 1;
     deliverPending(firstRevision);
     return to;

@@ -27,6 +27,7 @@ final class FakeHistory implements EventSource {
   private final Map<String, KeyValue> latest = new TreeMap<>();
   private long compacted = -1;
   private int reads;
+  private int versionReads;
   private @Nullable RuntimeException readFailure;
 
   /** Writes one revision: a put for each value and a delete for each empty one. Deletes of missing keys have no effect. */
@@ -152,8 +153,13 @@ final class FakeHistory implements EventSource {
   }
 
   /** Like the real history before it has removed the compacted versions. */
+  synchronized int versionReads() {
+    return versionReads;
+  }
+
   @Override
   public synchronized KeyValue readVersion(HistoryPosition position) {
+    versionReads++;
     reads++;
     return revisions.get((int) position.revision() - 2).events().get(position.sub()).getKv();
   }
