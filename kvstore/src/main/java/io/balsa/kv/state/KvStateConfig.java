@@ -1,15 +1,14 @@
 package io.balsa.kv.state;
 
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.RocksSettings;
-import java.time.Duration;
 
 /**
  * The settings of the state machine. Immutable.
  *
  * @param backgroundCompaction whether a background thread removes compacted history. If false, as in simulations,
  *     {@link KvStateMachine#compactStep} must be called instead
- * @param compactionBatch the number of history rows that one compaction step scans
  * @param memtableBytes the size of RocksDB's memtables. After a crash, up to this amount of data is replayed from the
  *     Raft log
  * @param rangeCacheBytes the size of the heap cache for range responses
@@ -17,8 +16,7 @@ import java.time.Duration;
  */
 public record KvStateConfig(
     boolean backgroundCompaction,
-    int compactionBatch,
-    Duration compactionPause,
+    CompactionConfig compaction,
     long memtableBytes,
     long blockCacheBytes,
     long rangeCacheBytes,
@@ -35,14 +33,12 @@ public record KvStateConfig(
   /** Creates a configuration whose range cache may use an eighth of the heap. */
   public KvStateConfig(
       boolean backgroundCompaction,
-      int compactionBatch,
-      Duration compactionPause,
+      CompactionConfig compaction,
       long memtableBytes,
       long blockCacheBytes) {
     this(
         backgroundCompaction,
-        compactionBatch,
-        compactionPause,
+        compaction,
         memtableBytes,
         blockCacheBytes,
         Runtime.getRuntime().maxMemory() / HEAP_FRACTION,
@@ -50,10 +46,6 @@ public record KvStateConfig(
   }
 
   public KvStateConfig {
-    if (compactionBatch < 1 || compactionPause.isNegative()) {
-      throw new IllegalArgumentException(
-          "compactionBatch must be positive and compactionPause must not be negative");
-    }
     if (memtableBytes < 1 << 16 || blockCacheBytes < 1 << 16) {
       throw new IllegalArgumentException(
           "memtableBytes and blockCacheBytes must be at least 64 KiB each");
@@ -67,28 +59,20 @@ public record KvStateConfig(
   static KvStateConfig forHeap(long heapBytes) {
     return new KvStateConfig(
         true,
-        1000,
-        Duration.ofMillis(10),
+        CompactionConfig.DEFAULT,
         Math.min(MEMTABLE_BYTES_MAX, heapBytes / 16),
         Math.min(BLOCK_CACHE_BYTES_MAX, heapBytes / 3));
   }
 
   public KvStateConfig withoutBackgroundCompaction() {
     return new KvStateConfig(
-        false,
-        compactionBatch,
-        compactionPause,
-        memtableBytes,
-        blockCacheBytes,
-        rangeCacheBytes,
-        segmentKeys);
+        false, compaction, memtableBytes, blockCacheBytes, rangeCacheBytes, segmentKeys);
   }
 
-  public KvStateConfig withCompactionBatch(int rows) {
+  public KvStateConfig withCompaction(CompactionConfig newCompaction) {
     return new KvStateConfig(
         backgroundCompaction,
-        rows,
-        compactionPause,
+        newCompaction,
         memtableBytes,
         blockCacheBytes,
         rangeCacheBytes,
@@ -97,13 +81,7 @@ public record KvStateConfig(
 
   public KvStateConfig withRangeCache(long bytes, int keysPerSegment) {
     return new KvStateConfig(
-        backgroundCompaction,
-        compactionBatch,
-        compactionPause,
-        memtableBytes,
-        blockCacheBytes,
-        bytes,
-        keysPerSegment);
+        backgroundCompaction, compaction, memtableBytes, blockCacheBytes, bytes, keysPerSegment);
   }
 
   RocksSettings storeSettings() {

@@ -104,10 +104,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored();
-    this.compactor = new Compactor(store, publisher, recentEvents, config.compactionBatch());
+    this.compactor = new Compactor(store, publisher, recentEvents, config.compaction());
     this.compactionThread =
         config.backgroundCompaction()
-            ? new CompactionThread(compactor, config.compactionPause())
+            ? new CompactionThread(compactor, config.compaction().pause())
             : null;
     wakeCompaction();
   }

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
@@ -36,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Concurrent reads while commands are applied, history is removed, a snapshot is restored, and the state is closed. */
 class ConcurrentReadTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(true, 10, Duration.ofNanos(1000), 1 << 16, 1 << 20)
+      new KvStateConfig(
+              true, new CompactionConfig(10, 16, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
           .withRangeCache(1 << 14, 2);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 

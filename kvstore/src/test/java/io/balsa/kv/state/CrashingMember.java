@@ -1,5 +1,6 @@
 package io.balsa.kv.state;
 
+import io.balsa.kv.state.history.CompactionConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -11,7 +12,7 @@ import java.util.Random;
 final class CrashingMember {
   static final int CRASHED = 77;
   static final KvStateConfig CONFIG =
-      new KvStateConfig(true, 20, Duration.ofMillis(1), 1 << 16, 1 << 20);
+      new KvStateConfig(true, new CompactionConfig(20, 31, Duration.ofMillis(1)), 1 << 16, 1 << 20);
 
   private CrashingMember() {}
 

@@ -19,6 +19,7 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.EntryId;
@@ -28,7 +29,7 @@ import java.util.List;
 /** A state on the heap with helper methods for tests. */
 public final class KvFixture implements AutoCloseable {
   public static final KvStateConfig CONFIG =
-      new KvStateConfig(false, 1000, Duration.ZERO, 1 << 16, 1 << 20);
+      new KvStateConfig(false, new CompactionConfig(1000, 500, Duration.ZERO), 1 << 16, 1 << 20);
 
   public final HeapStore store = new HeapStore();
   public final KvStateMachine machine = KvStateMachine.on(store, CONFIG);

@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.store.HeapStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares the state machine with the model over random commands. Every response, event and read must match. */
 class ModelTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, 7, Duration.ZERO, 1 << 16, 1 << 20).withRangeCache(1 << 14, 2);
+      new KvStateConfig(false, new CompactionConfig(7, 11, Duration.ZERO), 1 << 16, 1 << 20)
+          .withRangeCache(1 << 14, 2);
 
   private static final int COMMANDS = 2_500;
 

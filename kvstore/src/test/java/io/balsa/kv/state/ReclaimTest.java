@@ -10,6 +10,7 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeStoppedException;
 import java.nio.file.Path;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Reclaiming the disk space of deleted rows. */
 class ReclaimTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, 10_000, Duration.ZERO, 64 << 20, 8 << 20);
+      new KvStateConfig(
+          false, new CompactionConfig(10_000, 10_000, Duration.ZERO), 64 << 20, 8 << 20);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   @TempDir Path dir;

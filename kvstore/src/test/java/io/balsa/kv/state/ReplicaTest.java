@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.store.HeapStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,7 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Members agree at every entry, even if they apply the log in different batches and remove history at different speeds. */
 class ReplicaTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, 3, Duration.ZERO, 1 << 16, 1 << 20).withRangeCache(1 << 14, 2);
+      new KvStateConfig(false, new CompactionConfig(3, 5, Duration.ZERO), 1 << 16, 1 << 20)
+          .withRangeCache(1 << 14, 2);
 
   @TempDir Path dir;
 

@@ -4,6 +4,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -14,6 +15,7 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.simulator.SimWorkload;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -31,7 +33,9 @@ public final class SimulatedKv implements StateMachine<KvResult> {
   private final KvStateMachine state =
       KvStateMachine.on(
           new HeapStore(),
-          KvStateConfig.DEFAULT.withoutBackgroundCompaction().withCompactionBatch(COMPACTED_ROWS));
+          KvStateConfig.DEFAULT
+              .withoutBackgroundCompaction()
+              .withCompaction(new CompactionConfig(COMPACTED_ROWS, COMPACTED_ROWS, Duration.ZERO)));
 
   @Override
   public KvResult apply(EntryId id, Bytes command) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreBackup;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, 50, Duration.ZERO, 1 << 16, 1 << 20);
+      new KvStateConfig(false, new CompactionConfig(50, 50, Duration.ZERO), 1 << 16, 1 << 20);
   private static final RangeRequest EVERYTHING =
       RangeRequest.newBuilder()
           .setKey(ByteString.copyFrom(new byte[1]))
@@ -246,7 +247,7 @@ class SnapshotTest {
     }
   }
 
-  private static byte[] capture(KvStateMachine machine) throws IOException {
+  static byte[] capture(KvStateMachine machine) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (Snapshot snapshot = machine.capture()) {
       snapshot.writeTo(new DataOutputStream(bytes));
@@ -254,8 +255,7 @@ class SnapshotTest {
     return bytes.toByteArray();
   }
 
-  private static void restore(KvStateMachine machine, EntryId last, byte[] snapshot)
-      throws IOException {
+  static void restore(KvStateMachine machine, EntryId last, byte[] snapshot) throws IOException {
     MembershipEntry membership = new MembershipEntry(EntryId.ZERO, Membership.NONE);
     machine.restore(
         new SnapshotMeta(last, membership),

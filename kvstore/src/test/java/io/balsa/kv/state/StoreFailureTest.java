@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.OrderedStore;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class StoreFailureTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(true, 1000, Duration.ZERO, 1 << 16, 1 << 20);
+      new KvStateConfig(true, new CompactionConfig(1000, 1000, Duration.ZERO), 1 << 16, 1 << 20);
 
   @Test
   void failedCompactionIsReportedAndRetried() throws Exception {

@@ -11,6 +11,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.mvcc.RevisionEvents;
@@ -24,6 +25,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -37,7 +39,9 @@ import java.util.Set;
  */
 final class StateMachineTestStore implements TestStore {
   private static final KvStateConfig CONFIG =
-      KvStateConfig.DEFAULT.withoutBackgroundCompaction().withCompactionBatch(50);
+      KvStateConfig.DEFAULT
+          .withoutBackgroundCompaction()
+          .withCompaction(new CompactionConfig(50, 50, Duration.ZERO));
 
   private final KvStateMachine leader = KvStateMachine.on(new HeapStore(), CONFIG);
   private final KvStateMachine follower = KvStateMachine.on(new HeapStore(), CONFIG);

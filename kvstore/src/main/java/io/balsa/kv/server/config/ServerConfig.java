@@ -17,6 +17,7 @@ import io.balsa.kv.server.port.ClientPort;
 import io.balsa.kv.server.port.HttpEndpoint;
 import io.balsa.kv.server.port.HttpEndpoint.ConsoleLocation;
 import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.RaftConfig;
@@ -218,8 +219,8 @@ public record ServerConfig(
     KvStateConfig defaults = KvStateConfig.DEFAULT;
     return new KvStateConfig(
         true,
-        compactionBatch,
-        compactionPause,
+        new CompactionConfig(
+            compactionBatch, CompactionConfig.DEFAULT.removalRows(), compactionPause),
         defaults.memtableBytes(),
         defaults.blockCacheBytes());
   }

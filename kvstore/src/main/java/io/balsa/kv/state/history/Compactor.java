@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Removes compacted history in batches. Thread-safe; a step never overlaps another step or a restore.
@@ -48,10 +47,13 @@ public final class Compactor {
    * Events are processed in ascending order, so no event is removed before the version that it
    * superseded. After a crash, a repeated scan therefore finds all remaining removable versions.
    * The next compaction scans the events of R again, because it may remove them.
+   *
+   * The removable events of many steps are deleted together, because the store deletes many rows at
+   * once without rewriting the newer history (decision 29).
    */
   private final OrderedStore store;
   private final StatePublisher publisher;
-  private final int batchRows;
+  private final CompactionConfig config;
   private final RecentEvents recent;
 
   /** Futures by revision. Each one completes when the history before its revision has been removed. */
@@ -60,8 +62,11 @@ public final class Compactor {
   /** The history before this revision is removed. Stored in the database. Never above the compacted revision. */
   private long removedBefore;
 
-  /** The position at which the current scan continues; {@link HistoryPosition#NONE} if no scan is in progress. */
+  /** The position at which the scan continues. */
   private HistoryPosition resumeAt = HistoryPosition.NONE;
+
+  /** The events that the scan has found removable, in any order and possibly repeated. */
+  private List<HistoryPosition> removable = new ArrayList<>();
 
   /** The compacted revision at which the current scan ends. */
   private long scanTarget;
@@ -77,11 +82,11 @@ public final class Compactor {
   private boolean closed;
 
   public Compactor(
-      OrderedStore store, StatePublisher publisher, RecentEvents recent, int batchRows) {
+      OrderedStore store, StatePublisher publisher, RecentEvents recent, CompactionConfig config) {
     this.store = store;
     this.recent = recent;
     this.publisher = publisher;
-    this.batchRows = batchRows;
+    this.config = config;
     reload();
   }
 
@@ -90,7 +95,9 @@ public final class Compactor {
     removedBefore = publisher.read(now -> removedBefore(now.snapshot()));
     isFinished = removedBefore >= publisher.state().compacted();
     hashes.clear();
-    resumeAt = HistoryPosition.NONE;
+    scanTarget = removedBefore;
+    resumeAt = startOf(removedBefore);
+    removable = new ArrayList<>();
     completeWaiters();
   }
 
@@ -106,7 +113,7 @@ public final class Compactor {
   }
 
   /**
-   * Removes one batch of history. Returns whether there is more to remove. If {@link #hashAt} was called recently, the
+   * Scans one batch of history, and removes history if enough has accumulated. Returns whether there is more to remove. If {@link #hashAt} was called recently, the
    * first step of a compaction also scans the complete history for its checksum.
    */
   public boolean step() {
@@ -163,46 +170,61 @@ public final class Compactor {
     return !closed && removedBefore < publisher.state().compacted();
   }
 
+  /** The fields change only after a write has succeeded, because a failed step is repeated. */
   private boolean removeBatch(PublishedState now) {
     long target = now.state().compacted();
     if (removedBefore >= target) {
       return false;
     }
-    if (target != scanTarget) {
-      if (!resumeAt.isNone() && resumeAt.revision() == scanTarget) {
-        // The events of the previous target revision were kept but are removable now.
-        resumeAt = new HistoryPosition(scanTarget, 0);
-      }
-      scanTarget = target;
+    if (target != scanTarget && resumeAt.revision() >= scanTarget) {
+      // The events of the previous target revision were kept but are removable now.
+      resumeAt = startOf(scanTarget);
     }
-    StoreWrites writes = new StoreWrites();
-    HistoryPosition end = scan(now, target, writes);
-    long removed = end == null ? target : Math.max(removedBefore, end.revision() - 1);
-    writes.put(Tables.HISTORY_REMOVED, encode(removed));
+    scanTarget = target;
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_BATCH);
-    store.write(writes);
-    // Not before the write has succeeded, because a failed step is repeated.
-    resumeAt = end == null ? HistoryPosition.NONE : end;
-    removedBefore = removed;
-    isFinished = end == null;
-    recent.discardBefore(removed);
+    scan(now.snapshot());
+    if (resumeAt.revision() > target || removable.size() >= config.removalRows()) {
+      removeScanned();
+    }
     Failpoints.at(KvFailpoint.COMPACTION_AFTER_BATCH);
     completeWaiters();
     return removedBefore < target;
   }
 
-  /** Returns the position at which the next batch must start; null if the scan is complete. */
-  private @Nullable HistoryPosition scan(PublishedState now, long target, StoreWrites writes) {
-    HistoryPosition from =
-        resumeAt.isNone() ? new HistoryPosition(Math.max(1, removedBefore), 0) : resumeAt;
+  private static HistoryPosition startOf(long revision) {
+    return new HistoryPosition(Math.max(1, revision), 0);
+  }
+
+  /** Scans a batch of events. Removes their index rows, and collects the removable events. */
+  private void scan(OrderedReader rows) {
+    int batchRows = config.scanRows();
     List<EventLink> links =
         recent
-            .read(from, target, batchRows + 1)
-            .orElseGet(() -> readLinks(now.snapshot(), from, target, batchRows + 1));
-    for (EventLink link : links.subList(0, Math.min(links.size(), batchRows))) {
-      removeSuperseded(link, now.snapshot(), target, writes);
-    }
-    return links.size() > batchRows ? links.get(batchRows).position() : null;
+            .read(resumeAt, scanTarget, batchRows + 1)
+            .orElseGet(() -> readLinks(rows, resumeAt, scanTarget, batchRows + 1));
+    List<EventLink> batch = links.subList(0, Math.min(links.size(), batchRows));
+    removeIndexRows(batch, rows);
+    batch.forEach(this::collectRemovable);
+    resumeAt = links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
+    isFinished = false;
+  }
+
+  private void removeScanned() {
+    store.deleteAll(
+        removable.stream()
+            .sorted()
+            .distinct()
+            .map(position -> Tables.log(position.revision(), position.sub()))
+            .toList());
+    removable = new ArrayList<>();
+    Failpoints.at(KvFailpoint.COMPACTION_BEFORE_PROGRESS);
+    long removed = Math.max(removedBefore, resumeAt.revision() - 1);
+    StoreWrites progress = new StoreWrites();
+    progress.put(Tables.HISTORY_REMOVED, encode(removed));
+    store.write(progress);
+    removedBefore = removed;
+    isFinished = removed >= scanTarget;
+    recent.discardBefore(removed);
   }
 
   private static List<EventLink> readLinks(
@@ -218,33 +240,33 @@ public final class Compactor {
     return links;
   }
 
-  private static void removeSuperseded(
-      EventLink event, OrderedReader rows, long target, StoreWrites writes) {
-    HistoryPosition position = event.position();
-    if (!event.prev().isNone() && event.prev().revision() < target) {
-      remove(event.prev(), writes);
+  private void collectRemovable(EventLink event) {
+    if (!event.prev().isNone() && event.prev().revision() < scanTarget) {
+      removable.add(event.prev());
     }
-    if (position.revision() < target) {
-      if (event.isDelete()) {
-        remove(position, writes);
-      }
-      if (event.isIndexed()) {
-        removeIndexRow(position, rows, writes);
-      }
+    if (event.isDelete() && event.position().revision() < scanTarget) {
+      removable.add(event.position());
     }
   }
 
-  private static void removeIndexRow(
-      HistoryPosition event, OrderedReader rows, StoreWrites writes) {
+  private void removeIndexRows(List<EventLink> events, OrderedReader rows) {
+    StoreWrites writes = new StoreWrites();
+    for (EventLink event : events) {
+      if (event.isIndexed() && event.position().revision() < scanTarget) {
+        writes.delete(indexRow(event.position(), rows));
+      }
+    }
+    if (!writes.isEmpty()) {
+      store.write(writes);
+    }
+  }
+
+  private static byte[] indexRow(HistoryPosition event, OrderedReader rows) {
     byte[] row = rows.uncachedGet(Tables.log(event.revision(), event.sub()));
     if (row == null) {
       throw new InvariantViolation("the event at " + event + " was removed before its index row");
     }
-    writes.delete(Tables.index(EventRow.decode(row).key(), event.revision(), event.sub()));
-  }
-
-  private static void remove(HistoryPosition position, StoreWrites writes) {
-    writes.delete(Tables.log(position.revision(), position.sub()));
+    return Tables.index(EventRow.decode(row).key(), event.revision(), event.sub());
   }
 
   public synchronized CompletableFuture<Void> whenRemoved(long revision) {

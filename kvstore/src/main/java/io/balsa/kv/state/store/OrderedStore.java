@@ -3,6 +3,7 @@ package io.balsa.kv.state.store;
 import io.balsa.raft.spi.Snapshot;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
@@ -28,6 +29,18 @@ public interface OrderedStore extends AutoCloseable {
 
   /** Writes atomically. New snapshots contain the writes immediately; the next {@link #flush} makes them durable. */
   void write(StoreWrites writes);
+
+  /**
+   * Deletes rows of the append-only table, like one {@link #write} of deletions. Unlike such a write, the deletions may
+   * become durable before concurrent writes of other threads. Must be called by one thread at a time.
+   *
+   * @param keys in ascending order, without duplicates
+   */
+  default void deleteAll(List<byte[]> keys) {
+    StoreWrites deletions = new StoreWrites();
+    keys.forEach(deletions::delete);
+    write(deletions);
+  }
 
   /** Makes all completed writes durable. */
   void flush();

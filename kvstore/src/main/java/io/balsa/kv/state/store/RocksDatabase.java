@@ -1,6 +1,5 @@
 package io.balsa.kv.state.store;
 
-import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
@@ -14,11 +13,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.Checkpoint;
@@ -27,9 +24,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
-import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
-import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
@@ -49,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * each snapshot and each running call hold a reference.
  *
  * <p>RocksDB's write-ahead log is disabled, because the Raft log already serves that purpose. There are two column
- * families. One contains the append-only table, to which rows are added in ascending key order; its files never overlap
- * and are never rewritten. The other contains all other tables. RocksDB flushes the memtables of both column families
+ * families. One contains the append-only table, to which rows are added in ascending key order; its files are
+ * rewritten only to drop deleted rows. The other contains all other tables. RocksDB flushes the memtables of both column families
  * atomically and in the order of the writes. After a crash, the database therefore contains a prefix of the write
  * batches.
  */
@@ -66,11 +61,8 @@ final class RocksDatabase {
    */
   private static final int CACHE_SHARD_BITS = 2;
 
-  /**
-   * The number of flushed files that triggers a compaction. Higher than RocksDB's default, because the files are small:
-   * small memtables keep the replay after a crash short.
-   */
-  private static final int FLUSHED_FILES_MAX = 8;
+  /** The part of the block cache in which indexes, filters and blocks with several hits are safe from scans. */
+  private static final double CACHE_PRIORITY_FRACTION = 0.5;
 
   static {
     RocksDB.loadLibrary();
@@ -89,6 +81,7 @@ final class RocksDatabase {
   private final RocksDB db;
   private final ColumnFamilies columns;
   private final FileStore disk;
+  private final BaseLevel baseLevel = new BaseLevel();
   private volatile Runnable afterFree = () -> {};
 
   // The following fields are guarded by `this`.
@@ -111,7 +104,8 @@ final class RocksDatabase {
     this.path = path;
     this.damaged = damaged;
     this.disk = fileStoreOf(path.toAbsolutePath().resolveSibling("")); // `path` may not exist yet
-    this.cache = new LRUCache(settings.blockCacheBytes(), CACHE_SHARD_BITS);
+    this.cache =
+        new LRUCache(settings.blockCacheBytes(), CACHE_SHARD_BITS, false, CACHE_PRIORITY_FRACTION);
     this.options =
         new DBOptions()
             .setCreateIfMissing(create)
@@ -119,18 +113,8 @@ final class RocksDatabase {
             .setAtomicFlush(true)
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(2);
-    // Only the default column family is searched for keys that may not exist, so only this column
-    // family needs a Bloom filter. The hash index speeds up point lookups in this column family.
-    this.generalOptions =
-        columnOptions(settings)
-            .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
-            .setTableFormatConfig(
-                tableFormat(cache)
-                    .setFilterPolicy(filter)
-                    .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
-                    .setDataBlockHashTableUtilRatio(0.75));
-    this.appendOnlyOptions =
-        appendOnlyColumnOptions(settings).setTableFormatConfig(tableFormat(cache));
+    this.generalOptions = ColumnOptions.general(settings, cache, filter);
+    this.appendOnlyOptions = ColumnOptions.appendOnly(settings, cache, filter);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       this.db =
@@ -162,40 +146,6 @@ final class RocksDatabase {
           "the database in " + path + " was written by another version of Balsa", e);
     }
     return RocksFailures.ofRepeatable("can't open the database in " + path, e);
-  }
-
-  private static BlockBasedTableConfig tableFormat(Cache cache) {
-    return new BlockBasedTableConfig()
-        .setBlockCache(cache)
-        .setCacheIndexAndFilterBlocks(true)
-        .setPinL0FilterAndIndexBlocksInCache(true);
-  }
-
-  /** Each memtable gets half of the configured size, because both memtables are flushed when one is full. */
-  private static ColumnFamilyOptions columnOptions(RocksSettings settings) {
-    return columnOptions(new ColumnFamilyOptions(), settings);
-  }
-
-  /**
-   * Returns the options of the append-only column family. RocksDB normally rewrites each bottommost file once no
-   * snapshot needs the file's sequence numbers. In this column family, such rewrites would save little space but double
-   * the bytes written. A very long delay disables these rewrites. The Java API has no setter for this option, so it is
-   * set by name.
-   */
-  private static ColumnFamilyOptions appendOnlyColumnOptions(RocksSettings settings) {
-    Properties properties = new Properties();
-    properties.setProperty("bottommost_file_compaction_delay", "4294967295");
-    ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
-    Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
-    return columnOptions(options, settings);
-  }
-
-  private static ColumnFamilyOptions columnOptions(
-      ColumnFamilyOptions options, RocksSettings settings) {
-    return options
-        .setWriteBufferSize(settings.memtableBytes() / 2)
-        .setCompressionType(CompressionType.LZ4_COMPRESSION)
-        .setLevelCompactionDynamicLevelBytes(true);
   }
 
   /** Adds a reference. Returns false if the database is already freed or being freed. */
@@ -321,6 +271,34 @@ final class RocksDatabase {
     }
   }
 
+  /**
+   * Durably deletes rows of the append-only table by adding a file of tombstones. Open snapshots keep the rows.
+   *
+   * @param keys at least one, in ascending order
+   * @throws StorageException.Retryable if the disk is full
+   */
+  void writeTombstoneFile(List<byte[]> keys) {
+    Path file = path.resolve("tombstones");
+    try (EnvOptions environment = new EnvOptions();
+        Options fileOptions = appendOnlyFileOptions();
+        SstFileWriter writer = new SstFileWriter(environment, fileOptions);
+        IngestExternalFileOptions move = new IngestExternalFileOptions().setMoveFiles(true)) {
+      // After a crash, this name may be a second link to a live file, which must not be
+      // overwritten.
+      Files.deleteIfExists(file);
+      writer.open(file.toString());
+      for (byte[] key : keys) {
+        writer.delete(key);
+      }
+      writer.finish();
+      db.ingestExternalFile(columns.appendOnly(), List.of(file.toString()), move);
+    } catch (RocksDBException e) {
+      throw RocksFailures.ofRepeatable("can't write to " + path, e);
+    } catch (IOException e) {
+      throw new StorageException("can't delete " + file + ": " + e, e);
+    }
+  }
+
   /** Returns the options for files that {@link #ingest} accepts. The caller must close them before the database. */
   Options appendOnlyFileOptions() {
     return new Options(options, appendOnlyOptions);
@@ -346,6 +324,7 @@ final class RocksDatabase {
     } catch (RocksDBException e) {
       throw RocksFailures.ofRepeatable("can't flush " + path, e);
     }
+    baseLevel.adjust(db, columns.general());
   }
 
   /**

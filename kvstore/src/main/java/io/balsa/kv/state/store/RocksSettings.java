@@ -5,6 +5,6 @@ package io.balsa.kv.state.store;
  *
  * @param memtableBytes the total size of the memtables
  * @param appendOnlyTable the first key byte of the append-only table, to which rows are added in ascending key order.
- *     This table has its own column family, whose files are never rewritten. Must not change for an existing store
+ *     This table has its own column family. Must not change for an existing store
  */
 public record RocksSettings(long memtableBytes, long blockCacheBytes, byte appendOnlyTable) {}

@@ -10,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
 public final class RocksStore implements OrderedStore {
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
   private static final long CLOSE_TIMEOUT_SECONDS = 10;
+
+  /** Fewer tombstones aren't worth a flush and a file. */
+  private static final int TOMBSTONE_FILE_ROWS_MIN = 1000;
 
   private final StoreDirectory directory;
   private final RocksSettings settings;
@@ -128,6 +132,31 @@ public final class RocksStore implements OrderedStore {
       long start = System.nanoTime();
       active.write(writes);
       writeDurations.accept(System.nanoTime() - start);
+    } finally {
+      active.release();
+    }
+  }
+
+  /**
+   * Writes many tombstones to a file of their own. In a memtable, they would share a file with the newest rows. Such a
+   * file overlaps all others, so RocksDB would rewrite them all.
+   */
+  @Override
+  public void deleteAll(List<byte[]> keys) {
+    if (keys.size() < TOMBSTONE_FILE_ROWS_MIN || !tryWriteTombstoneFile(keys)) {
+      OrderedStore.super.deleteAll(keys);
+    }
+  }
+
+  private boolean tryWriteTombstoneFile(List<byte[]> keys) {
+    RocksDatabase active = retainActive();
+    try {
+      active.flush(); // The file is durable at once, so all earlier writes must be durable first.
+      active.writeTombstoneFile(keys);
+      return true;
+    } catch (StorageException.Retryable e) {
+      LOG.debug("the disk is full; deleting {} rows in memory", keys.size(), e);
+      return false;
     } finally {
       active.release();
     }

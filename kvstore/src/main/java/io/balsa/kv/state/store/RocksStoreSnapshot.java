@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Holder;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
@@ -102,7 +103,22 @@ final class RocksStoreSnapshot implements StoreSnapshot {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-      return RocksStoreSnapshot.this.get(key, readOptions);
+      // Unlike get(), this call reports a cache miss without an exception, which would cost more
+      // than the read.
+      Holder<byte[]> value = new Holder<>();
+      retain();
+      try {
+        if (!database.db().keyMayExist(database.columns().of(key), readOptions, key, value)) {
+          return null;
+        }
+      } finally {
+        close();
+      }
+      byte[] found = value.getValue();
+      if (found == null || found.length == 0) {
+        throw new DiskReadException();
+      }
+      return found;
     }
 
     @Override

@@ -1,0 +1,75 @@
+package io.balsa.kv.state.store;
+
+import io.balsa.raft.invariant.Invariant;
+import java.util.Properties;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.Cache;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.Filter;
+
+/** Creates the options of the two column families, which the caller must close. Decisions 15 and 29 have the figures. */
+final class ColumnOptions {
+  private static final long MIB = 1 << 20;
+
+  /**
+   * The number of flushed files that triggers a compaction of the general column family. Higher than RocksDB's default,
+   * because the files are small: small memtables keep the replay after a crash short.
+   */
+  static final int FLUSHED_FILES_MAX = 8;
+
+  private ColumnOptions() {}
+
+  /** The hash index speeds up point lookups. {@link BaseLevel} sizes the levels. */
+  static ColumnFamilyOptions general(RocksSettings settings, Cache cache, Filter filter) {
+    return common(new ColumnFamilyOptions(), settings)
+        .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
+        .setTableFormatConfig(
+            tableFormat(cache, filter)
+                .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
+                .setDataBlockHashTableUtilRatio(0.75));
+  }
+
+  /**
+   * Files of new rows overlap no others, so RocksDB moves them to the last level without rewriting them. The upper
+   * levels collect tombstones. Compactions are small, so that RocksDB can pick the files with the most deleted rows.
+   */
+  static ColumnFamilyOptions appendOnly(RocksSettings settings, Cache cache, Filter filter) {
+    return common(withoutBottommostRewrites(), settings)
+        .setMaxBytesForLevelBase(32 * MIB)
+        .setMaxBytesForLevelMultiplier(4)
+        .setTargetFileSizeBase(8 * MIB)
+        .setMaxCompactionBytes(32 * MIB)
+        .setTableFormatConfig(tableFormat(cache, filter).setBlockSize(8 << 10));
+  }
+
+  /**
+   * RocksDB normally rewrites each bottommost file once no snapshot needs the file's sequence numbers. Such rewrites
+   * would save little space but double the bytes written. A very long delay disables them. The Java API has no setter
+   * for this option, so it is set by name.
+   */
+  private static ColumnFamilyOptions withoutBottommostRewrites() {
+    Properties properties = new Properties();
+    properties.setProperty("bottommost_file_compaction_delay", "4294967295");
+    ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
+    Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
+    return options;
+  }
+
+  /** Each memtable gets half of the configured size, because both memtables are flushed when one is full. */
+  private static ColumnFamilyOptions common(ColumnFamilyOptions options, RocksSettings settings) {
+    return options
+        .setWriteBufferSize(settings.memtableBytes() / 2)
+        .setCompressionType(CompressionType.LZ4_COMPRESSION)
+        .setLevelCompactionDynamicLevelBytes(true);
+  }
+
+  private static BlockBasedTableConfig tableFormat(Cache cache, Filter filter) {
+    return new BlockBasedTableConfig()
+        .setBlockCache(cache)
+        .setFilterPolicy(filter)
+        .setCacheIndexAndFilterBlocks(true)
+        .setPinL0FilterAndIndexBlocksInCache(true);
+  }
+}
