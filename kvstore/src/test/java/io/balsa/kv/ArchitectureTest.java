@@ -39,6 +39,7 @@ final class ArchitectureTest {
           "state",
           "rpc",
           "request",
+          "quota",
           "members",
           "maintenance",
           "keys",

@@ -59,7 +59,7 @@ final class GatewayCall extends ClientCall.Listener<Message> {
       fail(first);
       return;
     }
-    GatewayMemory.attach(metadata, memory);
+    GatewayContext.attach(metadata, memory);
     call.start(this, metadata);
     if (method.hasSingleRequest()) {
       call.sendMessage(nextRequest.orElse(method.prototype()));

@@ -1,5 +1,7 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.rpc.ClientCertificate;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.IncompleteHeaders;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -105,6 +107,13 @@ public final class HttpExchange {
     } catch (SSLPeerUnverifiedException none) {
       return false;
     }
+  }
+
+  ClientId client() {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    String name =
+        tls == null ? null : ClientCertificate.commonName(tls.engine().getSession()).orElse(null);
+    return ClientId.ofPeer(name, channel.remoteAddress());
   }
 
   boolean isEncrypted() {

@@ -33,7 +33,7 @@ public final class JsonGateway implements HttpHandler, AutoCloseable {
       Executor threads,
       int messageBytesMax,
       MemoryBudget responses) {
-    this.services = new InProcessChannel(services, List.of(new GatewayMemory()), threads);
+    this.services = new InProcessChannel(services, List.of(new GatewayContext()), threads);
     this.threads = threads;
     this.messageBytesMax = messageBytesMax;
     this.responses = responses;
@@ -70,7 +70,7 @@ public final class JsonGateway implements HttpHandler, AutoCloseable {
         WebSocketCall.MESSAGE_BYTES_MAX,
         new WebSocketCall(
             method,
-            GatewayMetadata.ofWebSocket(exchange.headers()),
+            GatewayContext.from(exchange.client(), GatewayMetadata.ofWebSocket(exchange.headers())),
             channel,
             threads,
             responses.open()));
@@ -79,7 +79,7 @@ public final class JsonGateway implements HttpHandler, AutoCloseable {
   private void call(
       HttpExchange exchange, GatewayMethod method, Channel channel, CallOptions options) {
     new GatewayCall(exchange, method, channel, options, messageBytesMax, responses.open())
-        .start(GatewayMetadata.of(exchange.headers()));
+        .start(GatewayContext.from(exchange.client(), GatewayMetadata.of(exchange.headers())));
   }
 
   private static void rejectStopping(HttpExchange exchange) {

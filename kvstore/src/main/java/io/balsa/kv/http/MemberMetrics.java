@@ -10,6 +10,7 @@ import io.balsa.kv.http.metrics.PrefixMetrics;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
@@ -48,6 +49,7 @@ public final class MemberMetrics {
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final MemberContext member;
   private final long quotaBytes;
+  private final PrefixQuotas prefixQuotas;
   private final SlowApplyLog slowApplies;
   private final CallMetrics calls;
   private final DiskMetrics disk;
@@ -60,12 +62,14 @@ public final class MemberMetrics {
   public MemberMetrics(
       MemberContext member,
       long quotaBytes,
+      PrefixQuotas prefixQuotas,
       boolean isExtensive,
       CallTimers timers,
       SlowRequestLog slowRequests,
       SlowApplyLog slowApplies) {
     this.member = member;
     this.quotaBytes = quotaBytes;
+    this.prefixQuotas = prefixQuotas;
     this.slowApplies = slowApplies;
     calls = new CallMetrics(registry, isExtensive, timers, slowRequests);
     disk = new DiskMetrics(registry);
@@ -121,6 +125,9 @@ public final class MemberMetrics {
     addLongReads(member.reads());
     if (member.traffic().isEnabled()) {
       PrefixMetrics.add(member.traffic(), registry);
+    }
+    if (!prefixQuotas.quotas().isEmpty()) {
+      PrefixMetrics.add(prefixQuotas, registry);
     }
     ProcessMetrics.builder().register(registry);
     JvmRuntimeInfoMetric.builder().register(registry);

@@ -100,7 +100,7 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame> {
   }
 
   private void start(ChannelHandlerContext ctx) {
-    GatewayMemory.attach(metadata, memory);
+    GatewayContext.attach(metadata, memory);
     call.start(new Responses(ctx), metadata);
     call.request(method.hasSingleResponse() ? 2 : 1);
   }

@@ -8,7 +8,6 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.proto.command.SpaceReport;
-import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. {@link #refusal} is fast; measuring and reclaiming space run on two separate threads.
  */
-public final class QuotaEnforcer implements AdmissionControl, AutoCloseable {
+public final class QuotaEnforcer implements AutoCloseable {
   /*
    * A full store recovers without an operator, because deletes and compactions are still admitted:
    *
@@ -135,7 +134,7 @@ public final class QuotaEnforcer implements AdmissionControl, AutoCloseable {
     }
   }
 
-  @Override
+  /** Returns the error to reject a command with, or empty to admit it. */
   public Optional<KvError> refusal(KvCommandOrBuilder command) {
     Optional<KvError> alarmRefusal = state.alarms().refusal(command);
     if (alarmRefusal.isPresent()) {

@@ -14,7 +14,8 @@ public enum KvError {
   NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
   LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
   LEASE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
-  // etcd has no such limit and therefore no such error.
+  // etcd has neither of the next two limits, and therefore no errors for them.
+  PREFIX_QUOTA_EXCEEDED(Code.RESOURCE_EXHAUSTED, "etcdserver: quota of key prefix exceeded"),
   TOO_MANY_LEASES(Code.RESOURCE_EXHAUSTED, "etcdserver: too many leases"),
   LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),

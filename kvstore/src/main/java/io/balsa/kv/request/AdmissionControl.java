@@ -1,13 +1,32 @@
 package io.balsa.kv.request;
 
 import io.balsa.kv.model.KvError;
-import io.balsa.kv.proto.command.KvCommandOrBuilder;
+import io.balsa.kv.proto.command.KvCommand;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
-/** A check before every proposal, such as the storage quota. Thread-safe. Must not delay the proposal noticeably. */
+/** A check before every proposal, such as a quota. Thread-safe. */
 @FunctionalInterface
 public interface AdmissionControl {
 
-  /** Returns the error to reject the command with, or empty to admit it. */
-  Optional<KvError> refusal(KvCommandOrBuilder command);
+  /**
+   * Completes with the error to reject the command with, or with empty to admit it. Must not block or change the command.
+   * The future should normally be complete when this method returns.
+   */
+  CompletableFuture<Optional<KvError>> check(KvCommand.Builder command);
+
+  /** Returns a control that asks {@code next} about the commands that {@code first} admits. */
+  static AdmissionControl of(
+      Function<KvCommand.Builder, Optional<KvError>> first, AdmissionControl next) {
+    return command -> {
+      Optional<KvError> refusal = first.apply(command);
+      return refusal.isPresent() ? CompletableFuture.completedFuture(refusal) : next.check(command);
+    };
+  }
+
+  /** Returns the result of a check that admits a command. */
+  static CompletableFuture<Optional<KvError>> admitted() {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
 }

@@ -66,7 +66,7 @@ public final class RequestRouter implements AutoCloseable {
     this.limits = limits;
     this.retries = new RetrySchedule();
     this.proposals = new ProposalCounters();
-    this.admission = command -> Optional.empty();
+    this.admission = command -> AdmissionControl.admitted();
   }
 
   private RequestRouter(RequestRouter other, AdmissionControl admission) {
@@ -112,7 +112,15 @@ public final class RequestRouter implements AutoCloseable {
     if (encoded.size() > limits.requestBytesMax() + overhead) {
       return CompletableFuture.failedFuture(KvError.REQUEST_TOO_LARGE.exception());
     }
-    Optional<KvError> refusal = admission.refusal(command);
+    CompletableFuture<Optional<KvError>> check = admission.check(command);
+    // Only the proposal's own future stops the retries when it is cancelled.
+    return check.isDone() && !check.isCompletedExceptionally()
+        ? start(check.join(), encoded, response)
+        : check.thenCompose(refusal -> start(refusal, encoded, response));
+  }
+
+  private <T> CompletableFuture<T> start(
+      Optional<KvError> refusal, Bytes encoded, Function<KvResult, T> response) {
     if (refusal.isPresent()) {
       return CompletableFuture.failedFuture(refusal.get().exception());
     }

@@ -41,7 +41,8 @@ public final class ClientCertificate {
     return connection.get(COMMON_NAME);
   }
 
-  private static Optional<String> commonName(SSLSession session) {
+  /** Returns the common name in the certificate of a TLS client, if there is one. */
+  public static Optional<String> commonName(SSLSession session) {
     try {
       return session.getPeerCertificates()[0] instanceof X509Certificate certificate
           ? CertificateNames.commonName(certificate).filter(name -> !name.isEmpty())

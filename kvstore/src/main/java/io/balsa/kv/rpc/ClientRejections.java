@@ -14,7 +14,8 @@ public final class ClientRejections {
     TOO_MANY_CALLS,
     TOO_MANY_LARGE_REQUESTS,
     SLOW_REQUEST,
-    SLOW_RESPONSE
+    SLOW_RESPONSE,
+    RATE_LIMIT
   }
 
   private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);

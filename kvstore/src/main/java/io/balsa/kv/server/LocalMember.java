@@ -22,6 +22,9 @@ import io.balsa.kv.members.LeaderCertificateVerifier;
 import io.balsa.kv.members.MembershipFeature;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.quota.PrefixQuotas;
+import io.balsa.kv.quota.RateLimiter;
+import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.LeaderChannel;
 import io.balsa.kv.request.MemberContext;
@@ -73,6 +76,8 @@ final class LocalMember {
   private final MemberContext context;
   private final MembershipFeature membership;
   private final AuthFeature auth;
+  private final PrefixQuotas prefixQuotas;
+  private final RateLimiter rateLimiter;
   private final RequireLeaderInterceptor requireLeader;
 
   /** All features, in the order in which they are started. */
@@ -111,8 +116,11 @@ final class LocalMember {
     QuotaEnforcer quota = quota(state, router, directory, traffic);
     PeerPortClient peerPorts = new PeerPortClient(tls.toPeers());
     TlsContexts toLeader = tls.toLeader(new LeaderCertificateVerifier(members, peerPorts));
-    this.context =
-        context(state, replica, router.withAdmission(quota), toLeader, traffic, resources);
+    ReadPool reads = readPool(resources);
+    this.prefixQuotas = prefixQuotas(state, reads, resources);
+    RequestRouter admitting =
+        router.withAdmission(AdmissionControl.of(quota::refusal, prefixQuotas));
+    this.context = context(state, replica, admitting, toLeader, traffic, reads, resources);
     // Features are created before the Raft host and must be closed before it.
     ResourceStack raft = new ResourceStack();
     resources.add("Raft", raft::close);
@@ -124,6 +132,7 @@ final class LocalMember {
     SlowApplyLog timedState = new SlowApplyLog(state, config.slowLimits());
     this.metrics = metrics(timedState);
     this.auth = new AuthFeature(context, config.auth());
+    this.rateLimiter = new RateLimiter(config.quotas(), context.memory().rejections());
     LeaseFeature leases = new LeaseFeature(context);
     WatchFeature watches =
         new WatchFeature(context, components.events(state), config.watch(), auth.interceptor());
@@ -177,6 +186,18 @@ final class LocalMember {
         traffic);
   }
 
+  private static ReadPool readPool(ResourceStack resources) {
+    ReadPool reads = ReadPool.ofProcessors(Runtime.getRuntime().availableProcessors());
+    resources.add("the read threads", reads::close);
+    return reads;
+  }
+
+  private PrefixQuotas prefixQuotas(KvStateMachine state, ReadPool reads, ResourceStack resources) {
+    PrefixQuotas quotas = new PrefixQuotas(config.quotas(), state, reads);
+    resources.add("the quotas of prefixes", quotas::close);
+    return quotas;
+  }
+
   private MaintenanceFeature maintenance(
       QuotaEnforcer quota, PeerPortClient peerPorts, MemberComponents components) {
     PeerMetrics peers = metrics.addPeers(membership.transport(), self.member());
@@ -208,6 +229,7 @@ final class LocalMember {
     return new MemberMetrics(
         context,
         config.quotaBytes(),
+        prefixQuotas,
         config.metrics().isExtensive(),
         timers,
         new SlowRequestLog(config.slowLimits()),
@@ -255,13 +277,12 @@ final class LocalMember {
       RequestRouter router,
       TlsContexts toLeader,
       PrefixTraffic traffic,
+      ReadPool reads,
       ResourceStack resources) {
     LeaderChannel leaderChannel = new LeaderChannel(self.member(), replica, members, toLeader);
     resources.add("the channel to the leader", leaderChannel::close);
     replica.addListener(status -> leaderChannel.disconnectFromFormerLeader());
     replica.addListener(router::onStatus);
-    ReadPool reads = ReadPool.ofProcessors(Runtime.getRuntime().availableProcessors());
-    resources.add("the read threads", reads::close);
     ClientMemory memory = ClientMemory.ofHeap();
     state.limitResponses(memory.responses()::spare);
     if (traffic.isEnabled()) {
@@ -336,6 +357,7 @@ final class LocalMember {
     interceptors.add(requireLeader);
     interceptors.add(new LearnerInterceptor(context::isLearner));
     interceptors.add(auth.interceptor());
+    interceptors.add(rateLimiter);
     return features.stream()
         .flatMap(feature -> feature.services().stream())
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))

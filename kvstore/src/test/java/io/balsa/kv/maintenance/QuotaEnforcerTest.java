@@ -15,6 +15,7 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.ImmediateReplica;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
@@ -56,6 +57,11 @@ class QuotaEnforcerTest {
     enforcers.forEach(QuotaEnforcer::close);
     router.close();
     state.close();
+  }
+
+  private RequestRouter admittedBy(QuotaEnforcer quota) {
+    return router.withAdmission(
+        AdmissionControl.of(quota::refusal, command -> AdmissionControl.admitted()));
   }
 
   @Test
@@ -121,7 +127,7 @@ class QuotaEnforcerTest {
   @Test
   void measurementDetectsPutsThroughOtherMembers() {
     QuotaEnforcer enforcer = enforcer(10_000, false);
-    admitted = router.withAdmission(enforcer(-1, false));
+    admitted = admittedBy(enforcer(-1, false));
     for (int i = 0; i < 20; i++) {
       done(put("" + i));
     }
@@ -202,7 +208,7 @@ class QuotaEnforcerTest {
   @Test
   void fullDiskRaisesTheAlarmUntilSpaceIsFree() {
     QuotaEnforcer enforcer = enforcer(0, false);
-    admitted = router.withAdmission(enforcer);
+    admitted = admittedBy(enforcer);
     done(put("a"));
 
     disk.usable = 1_000_000;
@@ -241,7 +247,7 @@ class QuotaEnforcerTest {
   /** Overwrites a key until its history fills the store. */
   private QuotaEnforcer fill(long quotaBytes) {
     QuotaEnforcer enforcer = enforcer(quotaBytes, false);
-    admitted = router.withAdmission(enforcer);
+    admitted = admittedBy(enforcer);
     while (!noSpaceRaised()) {
       var unused = admitted.propose(put("a")).exceptionally(failure -> null).join();
       enforcer.measure();

@@ -1,6 +1,7 @@
 package io.balsa.kv.http.latency;
 
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.model.Bytes;

@@ -2,6 +2,7 @@ package io.balsa.kv.http.latency;
 
 import com.google.protobuf.MessageLite;
 import io.balsa.kv.keys.RequestValidator;
+import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.rpc.wire.WireMessage;

@@ -1,13 +1,15 @@
 package io.balsa.kv.http.metrics;
 
 import com.google.protobuf.TextFormat;
+import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.PrefixTraffic.Counters;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.function.ToLongFunction;
 
-/** The metrics of {@link PrefixTraffic}. Stateless. */
+/** The metrics of {@link PrefixTraffic} and {@link PrefixQuotas}. Stateless. */
 public final class PrefixMetrics {
   private static final String OTHER = "other";
 
@@ -28,6 +30,32 @@ public final class PrefixMetrics {
         Counters::writtenBytes,
         traffic,
         registry);
+  }
+
+  public static void add(PrefixQuotas quotas, PrometheusRegistry registry) {
+    GaugeWithCallback.builder()
+        .name("balsa_prefix_quota_bytes")
+        .help("Quota of a key prefix.")
+        .labelNames("prefix")
+        .callback(
+            gauge ->
+                quotas
+                    .quotas()
+                    .forEach((prefix, bytes) -> gauge.call(bytes, TextFormat.escapeBytes(prefix))))
+        .register(registry);
+    GaugeWithCallback.builder()
+        .name("balsa_prefix_used_bytes")
+        .help("Size of the current keys and values with a prefix that has a quota.")
+        .labelNames("prefix")
+        .callback(
+            gauge ->
+                quotas
+                    .quotas()
+                    .keySet()
+                    .forEach(
+                        prefix ->
+                            gauge.call(quotas.usedBytes(prefix), TextFormat.escapeBytes(prefix))))
+        .register(registry);
   }
 
   private static void add(

@@ -10,6 +10,7 @@ import io.balsa.kv.members.ClusterService;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.quota.QuotaSettings;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.discovery.ClusterDiscovery;
@@ -71,6 +72,7 @@ public record ServerConfig(
     StorageSettings storage,
     ConsistencySettings consistency,
     SlowLimits slowLimits,
+    QuotaSettings quotas,
     Optional<TracingSettings> tracing) {
 
   /**
@@ -153,6 +155,7 @@ public record ServerConfig(
         SlowLimits.of(
             duration(flags, "warning-unary-request-duration"),
             duration(flags, "warning-apply-duration")),
+        QuotaFlags.parse(flags),
         TracingFlags.parse(flags));
   }
 

@@ -1,6 +1,6 @@
 package io.balsa.kv.server.port;
 
-import io.balsa.kv.http.latency.LogLimiter;
+import io.balsa.kv.model.LogLimiter;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;

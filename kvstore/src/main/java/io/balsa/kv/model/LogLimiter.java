@@ -1,4 +1,4 @@
-package io.balsa.kv.http.latency;
+package io.balsa.kv.model;
 
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -11,10 +11,20 @@ public final class LogLimiter {
   static final int LINES_MAX = 20;
   static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private final int linesMax;
   private boolean hasBegun;
   private long intervalStart;
   private int lines;
   private long omitted;
+
+  public LogLimiter() {
+    this(LINES_MAX);
+  }
+
+  /** @param linesMax the number of lines in ten seconds */
+  public LogLimiter(int linesMax) {
+    this.linesMax = linesMax;
+  }
 
   /** Returns the number of lines omitted since the last logged line; empty if this line must be omitted, too. */
   public synchronized OptionalLong admit(long nowNanos) {
@@ -23,7 +33,7 @@ public final class LogLimiter {
       intervalStart = nowNanos;
       lines = 0;
     }
-    if (lines == LINES_MAX) {
+    if (lines == linesMax) {
       omitted++;
       return OptionalLong.empty();
     }

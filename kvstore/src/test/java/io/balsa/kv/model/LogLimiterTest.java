@@ -1,4 +1,4 @@
-package io.balsa.kv.http.latency;
+package io.balsa.kv.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,76 @@
+package io.balsa.kv.server.config;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.model.UsageException;
+import io.balsa.kv.quota.QuotaSettings;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses the limits of clients and key prefixes, which are lists of {@code NAME=LIMIT}. Stateless. */
+final class QuotaFlags {
+  private static final String RATES = "balsa-client-rate-limits";
+  private static final String QUOTAS = "balsa-prefix-quotas";
+
+  private static final Pattern RATE = Pattern.compile("[1-9][0-9]{0,6}");
+  private static final Pattern SIZE = Pattern.compile("([0-9]{1,18})|([0-9]{1,9})([KMG])iB");
+
+  private QuotaFlags() {}
+
+  /** @throws UsageException if a flag has an invalid value */
+  static QuotaSettings parse(Flags flags) {
+    Map<ByteString, Long> quotas = new HashMap<>();
+    limits(flags, QUOTAS, "PREFIX=SIZE, as in /registry/events/=500MiB", QuotaFlags::bytes)
+        .forEach((prefix, bytes) -> quotas.put(ByteString.copyFromUtf8(prefix), bytes));
+    return new QuotaSettings(
+        limits(flags, RATES, "NAME=CALLS, as in backup=100", QuotaFlags::rate), quotas);
+  }
+
+  private static Map<String, Long> limits(
+      Flags flags, String flag, String form, ToLongFunction<String> parser) {
+    Map<String, Long> limits = new HashMap<>();
+    for (String element : flags.list(flag)) {
+      int separator = element.lastIndexOf('=');
+      if (separator < 1) {
+        throw new UsageException("--" + flag + ": '" + element + "' must have the form " + form);
+      }
+      String name = element.substring(0, separator);
+      if (limits.put(name, parser.applyAsLong(element.substring(separator + 1))) != null) {
+        throw new UsageException("--" + flag + ": '" + name + "' has two limits");
+      }
+    }
+    return limits;
+  }
+
+  private static long rate(String text) {
+    if (text.equals("unlimited")) {
+      return QuotaSettings.UNLIMITED;
+    }
+    if (!RATE.matcher(text).matches()) {
+      throw new UsageException(
+          "--"
+              + RATES
+              + ": '"
+              + text
+              + "' must be a number of calls per second from 1 to 9999999, or unlimited");
+    }
+    return Long.parseLong(text);
+  }
+
+  private static long bytes(String text) {
+    Matcher size = SIZE.matcher(text);
+    if (!size.matches()) {
+      throw new UsageException(
+          "--"
+              + QUOTAS
+              + ": '"
+              + text
+              + "' must be a whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");
+    }
+    return size.group(1) != null
+        ? Long.parseLong(size.group(1))
+        : Long.parseLong(size.group(2)) << (10 * (1 + "KMG".indexOf(size.group(3))));
+  }
+}

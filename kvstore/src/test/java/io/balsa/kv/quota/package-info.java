@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.kv.quota;
+
+import org.jspecify.annotations.NullMarked;
