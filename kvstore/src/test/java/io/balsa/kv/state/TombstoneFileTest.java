@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.history.CompactionConfig;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -117,6 +119,46 @@ final class TombstoneFileTest {
     try (Stream<Path> all = Files.walk(directory)) {
       return all.filter(Files::isRegularFile).sorted().toList();
     }
+  }
+
+  /** Each file of tombstones is worth so much that RocksDB compacts it at once. */
+  @Test
+  void sizeLevelsOffWhileKeysAreOverwritten() {
+    Random random = new Random(1);
+    KvStateConfig config = KvStateConfig.DEFAULT.withoutBackgroundCompaction();
+    try (KvStateMachine machine = KvStateMachine.open(dir, config)) {
+      long smallestLateSize = Long.MAX_VALUE;
+      for (int round = 0; round < 16; round++) {
+        List<Entry> puts = largePuts(machine.lastApplied().index() + 1, random);
+        assertThat(machine.applyAll(puts, puts.get(puts.size() - 1).id())).hasSameSizeAs(puts);
+        smallestLateSize =
+            round < 12 ? Long.MAX_VALUE : Math.min(smallestLateSize, machine.dbSize());
+        KvCommand.Builder compaction = KvCommand.newBuilder();
+        compaction.getCompactionBuilder().setRevision(machine.events().currentRevision());
+        EntryId id = new EntryId(1, machine.lastApplied().index() + 1);
+        assertThat(machine.apply(id, CommandCodec.encode(compaction)))
+            .isInstanceOf(KvResult.Ok.class);
+        while (machine.compactStep()) {
+          assertThat(machine.compactionDone(compaction.getCompaction().getRevision())).isNotDone();
+        }
+      }
+      assertThat(smallestLateSize).as("each round writes 20 MB").isLessThan(90_000_000);
+    }
+  }
+
+  private static List<Entry> largePuts(long firstIndex, Random random) {
+    List<Entry> puts = new ArrayList<>();
+    for (int put = 0; put < 2_500; put++) {
+      byte[] value = new byte[8_000];
+      random.nextBytes(value);
+      KvCommand.Builder command = KvCommand.newBuilder();
+      command
+          .getPutBuilder()
+          .setKey(KvFixture.bytes("k" + put % 128))
+          .setValue(ByteString.copyFrom(value));
+      puts.add(Entry.command(new EntryId(1, firstIndex + put), CommandCodec.encode(command)));
+    }
+    return puts;
   }
 
   @Test

@@ -16,10 +16,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -56,8 +54,7 @@ public final class Compactor {
   private final CompactionConfig config;
   private final RecentEvents recent;
 
-  /** Futures by revision. Each one completes when the history before its revision has been removed. */
-  private final NavigableMap<Long, List<CompletableFuture<Void>>> waiters = new TreeMap<>();
+  private final RemovalWaiters waiters = new RemovalWaiters();
 
   /** The history before this revision is removed. Stored in the database. Never above the compacted revision. */
   private long removedBefore;
@@ -98,7 +95,7 @@ public final class Compactor {
     scanTarget = removedBefore;
     resumeAt = startOf(removedBefore);
     removable = new ArrayList<>();
-    completeWaiters();
+    waiters.onRemoved(removedBefore);
   }
 
   /** Replaces the store's contents while no step is running. */
@@ -113,8 +110,9 @@ public final class Compactor {
   }
 
   /**
-   * Scans one batch of history, and removes history if enough has accumulated. Returns whether there is more to remove. If {@link #hashAt} was called recently, the
-   * first step of a compaction also scans the complete history for its checksum.
+   * Scans one batch of history, and removes history if enough has accumulated. Returns whether there is more to remove.
+   * If {@link #hashAt} was called recently, the first step of a compaction also scans the complete history for its
+   * checksum.
    */
   public boolean step() {
     storeHash();
@@ -159,35 +157,22 @@ public final class Compactor {
         : OptionalLong.empty();
   }
 
-  private synchronized boolean removeBatch() {
-    if (closed) {
-      return false;
-    }
-    return publisher.read(this::removeBatch);
-  }
-
   synchronized boolean hasWork() {
     return !closed && removedBefore < publisher.state().compacted();
   }
 
-  /** The fields change only after a write has succeeded, because a failed step is repeated. */
-  private boolean removeBatch(PublishedState now) {
-    long target = now.state().compacted();
-    if (removedBefore >= target) {
+  /** A failed step is repeated, so the progress advances only after its write has succeeded. */
+  private synchronized boolean removeBatch() {
+    if (!hasWork()) {
       return false;
     }
-    if (target != scanTarget && resumeAt.revision() >= scanTarget) {
-      // The events of the previous target revision were kept but are removable now.
-      resumeAt = startOf(scanTarget);
-    }
-    scanTarget = target;
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_BATCH);
-    scan(now.snapshot());
+    long target = publisher.read(this::scan);
     if (resumeAt.revision() > target || removable.size() >= config.removalRows()) {
       removeScanned();
     }
     Failpoints.at(KvFailpoint.COMPACTION_AFTER_BATCH);
-    completeWaiters();
+    waiters.onRemoved(removedBefore);
     return removedBefore < target;
   }
 
@@ -195,8 +180,14 @@ public final class Compactor {
     return new HistoryPosition(Math.max(1, revision), 0);
   }
 
-  /** Scans a batch of events. Removes their index rows, and collects the removable events. */
-  private void scan(OrderedReader rows) {
+  /** Scans a batch of events. Removes their index rows, and collects the removable events. Returns the target. */
+  private long scan(PublishedState now) {
+    OrderedReader rows = now.snapshot();
+    if (now.state().compacted() != scanTarget && resumeAt.revision() >= scanTarget) {
+      // The events of the previous target revision were kept but are removable now.
+      resumeAt = startOf(scanTarget);
+    }
+    scanTarget = now.state().compacted();
     int batchRows = config.scanRows();
     List<EventLink> links =
         recent
@@ -207,6 +198,7 @@ public final class Compactor {
     batch.forEach(this::collectRemovable);
     resumeAt = links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
     isFinished = false;
+    return scanTarget;
   }
 
   private void removeScanned() {
@@ -215,7 +207,8 @@ public final class Compactor {
             .sorted()
             .distinct()
             .map(position -> Tables.log(position.revision(), position.sub()))
-            .toList());
+            .toList(),
+        () -> publisher.refresh(store::snapshot));
     removable = new ArrayList<>();
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_PROGRESS);
     long removed = Math.max(removedBefore, resumeAt.revision() - 1);
@@ -269,37 +262,19 @@ public final class Compactor {
     return Tables.index(EventRow.decode(row).key(), event.revision(), event.sub());
   }
 
-  public synchronized CompletableFuture<Void> whenRemoved(long revision) {
-    CompletableFuture<Void> future = new CompletableFuture<>();
-    if (closed) {
-      future.completeExceptionally(new NodeStoppedException("the state is closed"));
-    } else if (removedBefore >= revision) {
-      future.complete(null);
-    } else {
-      waiters.computeIfAbsent(revision, key -> new ArrayList<>()).add(future);
-    }
-    return future;
+  /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */
+  public CompletableFuture<Void> whenRemoved(long revision) {
+    return waiters.add(revision);
   }
 
-  private void completeWaiters() {
-    var reached = waiters.headMap(removedBefore, true);
-    for (List<CompletableFuture<Void>> group : reached.values()) {
-      group.forEach(future -> future.complete(null));
-    }
-    reached.clear();
-  }
-
-  synchronized void failWaiters(Throwable failure) {
-    for (List<CompletableFuture<Void>> group : waiters.values()) {
-      group.forEach(future -> future.completeExceptionally(failure));
-    }
-    waiters.clear();
+  void failWaiters(Throwable failure) {
+    waiters.fail(failure);
   }
 
   /** Prevents further steps and fails the futures of all waiting callers. No step writes after this method returns. */
   public synchronized void close() {
     closed = true;
-    failWaiters(new NodeStoppedException("the state is closed"));
+    waiters.close();
   }
 
   /** Returns the row {@link Tables#HISTORY_REMOVED}. */

@@ -35,11 +35,14 @@ public interface OrderedStore extends AutoCloseable {
    * become durable before concurrent writes of other threads. Must be called by one thread at a time.
    *
    * @param keys in ascending order, without duplicates
+   * @param renewSnapshots replaces the caller's long-lived snapshots, which would keep the deleted rows on disk. Called
+   *     after the deletion, possibly several times
    */
-  default void deleteAll(List<byte[]> keys) {
+  default void deleteAll(List<byte[]> keys, Runnable renewSnapshots) {
     StoreWrites deletions = new StoreWrites();
     keys.forEach(deletions::delete);
     write(deletions);
+    renewSnapshots.run();
   }
 
   /** Makes all completed writes durable. */

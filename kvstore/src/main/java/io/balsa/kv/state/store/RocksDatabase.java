@@ -1,5 +1,7 @@
 package io.balsa.kv.state.store;
 
+import io.balsa.kv.state.store.options.BaseLevel;
+import io.balsa.kv.state.store.options.ColumnOptions;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
@@ -113,8 +115,8 @@ final class RocksDatabase {
             .setAtomicFlush(true)
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(2);
-    this.generalOptions = ColumnOptions.general(settings, cache, filter);
-    this.appendOnlyOptions = ColumnOptions.appendOnly(settings, cache, filter);
+    this.generalOptions = ColumnOptions.general(settings.memtableBytes(), cache, filter);
+    this.appendOnlyOptions = ColumnOptions.appendOnly(settings.memtableBytes(), cache, filter);
     List<ColumnFamilyHandle> handles = new ArrayList<>();
     try {
       this.db =
@@ -268,34 +270,6 @@ final class RocksDatabase {
       ingest(columns.general(), List.of(file));
     } catch (RocksDBException e) {
       throw RocksFailures.of("can't write to " + path, e);
-    }
-  }
-
-  /**
-   * Durably deletes rows of the append-only table by adding a file of tombstones. Open snapshots keep the rows.
-   *
-   * @param keys at least one, in ascending order
-   * @throws StorageException.Retryable if the disk is full
-   */
-  void writeTombstoneFile(List<byte[]> keys) {
-    Path file = path.resolve("tombstones");
-    try (EnvOptions environment = new EnvOptions();
-        Options fileOptions = appendOnlyFileOptions();
-        SstFileWriter writer = new SstFileWriter(environment, fileOptions);
-        IngestExternalFileOptions move = new IngestExternalFileOptions().setMoveFiles(true)) {
-      // After a crash, this name may be a second link to a live file, which must not be
-      // overwritten.
-      Files.deleteIfExists(file);
-      writer.open(file.toString());
-      for (byte[] key : keys) {
-        writer.delete(key);
-      }
-      writer.finish();
-      db.ingestExternalFile(columns.appendOnly(), List.of(file.toString()), move);
-    } catch (RocksDBException e) {
-      throw RocksFailures.ofRepeatable("can't write to " + path, e);
-    } catch (IOException e) {
-      throw new StorageException("can't delete " + file + ": " + e, e);
     }
   }
 

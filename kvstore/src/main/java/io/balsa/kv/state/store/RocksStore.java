@@ -137,22 +137,18 @@ public final class RocksStore implements OrderedStore {
     }
   }
 
-  /**
-   * Writes many tombstones to a file of their own. In a memtable, they would share a file with the newest rows. Such a
-   * file overlaps all others, so RocksDB would rewrite them all.
-   */
   @Override
-  public void deleteAll(List<byte[]> keys) {
-    if (keys.size() < TOMBSTONE_FILE_ROWS_MIN || !tryWriteTombstoneFile(keys)) {
-      OrderedStore.super.deleteAll(keys);
+  public void deleteAll(List<byte[]> keys, Runnable renewSnapshots) {
+    if (keys.size() < TOMBSTONE_FILE_ROWS_MIN || !tryWriteTombstoneFile(keys, renewSnapshots)) {
+      OrderedStore.super.deleteAll(keys, renewSnapshots);
     }
   }
 
-  private boolean tryWriteTombstoneFile(List<byte[]> keys) {
+  private boolean tryWriteTombstoneFile(List<byte[]> keys, Runnable renewSnapshots) {
     RocksDatabase active = retainActive();
     try {
       active.flush(); // The file is durable at once, so all earlier writes must be durable first.
-      active.writeTombstoneFile(keys);
+      new TombstoneFile(active).write(keys, renewSnapshots);
       return true;
     } catch (StorageException.Retryable e) {
       LOG.debug("the disk is full; deleting {} rows in memory", keys.size(), e);

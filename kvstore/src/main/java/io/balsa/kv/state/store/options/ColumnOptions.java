@@ -1,6 +1,7 @@
-package io.balsa.kv.state.store;
+package io.balsa.kv.state.store.options;
 
 import io.balsa.raft.invariant.Invariant;
+import java.time.Duration;
 import java.util.Properties;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
@@ -10,7 +11,7 @@ import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.Filter;
 
 /** Creates the options of the two column families, which the caller must close. Decisions 15 and 29 have the figures. */
-final class ColumnOptions {
+public final class ColumnOptions {
   private static final long MIB = 1 << 20;
 
   /**
@@ -19,11 +20,13 @@ final class ColumnOptions {
    */
   static final int FLUSHED_FILES_MAX = 8;
 
+  private static final Duration REWRITE_DELAY = Duration.ofMinutes(30);
+
   private ColumnOptions() {}
 
   /** The hash index speeds up point lookups. {@link BaseLevel} sizes the levels. */
-  static ColumnFamilyOptions general(RocksSettings settings, Cache cache, Filter filter) {
-    return common(new ColumnFamilyOptions(), settings)
+  public static ColumnFamilyOptions general(long memtableBytes, Cache cache, Filter filter) {
+    return common(new ColumnFamilyOptions(), memtableBytes)
         .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
         .setTableFormatConfig(
             tableFormat(cache, filter)
@@ -35,8 +38,8 @@ final class ColumnOptions {
    * Files of new rows overlap no others, so RocksDB moves them to the last level without rewriting them. The upper
    * levels collect tombstones. Compactions are small, so that RocksDB can pick the files with the most deleted rows.
    */
-  static ColumnFamilyOptions appendOnly(RocksSettings settings, Cache cache, Filter filter) {
-    return common(withoutBottommostRewrites(), settings)
+  public static ColumnFamilyOptions appendOnly(long memtableBytes, Cache cache, Filter filter) {
+    return common(withDelayedRewrites(), memtableBytes)
         .setMaxBytesForLevelBase(32 * MIB)
         .setMaxBytesForLevelMultiplier(4)
         .setTargetFileSizeBase(8 * MIB)
@@ -45,22 +48,23 @@ final class ColumnOptions {
   }
 
   /**
-   * RocksDB normally rewrites each bottommost file once no snapshot needs the file's sequence numbers. Such rewrites
-   * would save little space but double the bytes written. A very long delay disables them. The Java API has no setter
-   * for this option, so it is set by name.
+   * RocksDB rewrites each bottommost file once no snapshot needs the file's sequence numbers. Without a delay, this
+   * doubles the bytes written, although most history is compacted soon. But only such a rewrite drops the deleted rows
+   * that a compaction had to keep for a snapshot. The Java API has no setter for the delay, so it is set by name.
    */
-  private static ColumnFamilyOptions withoutBottommostRewrites() {
+  private static ColumnFamilyOptions withDelayedRewrites() {
     Properties properties = new Properties();
-    properties.setProperty("bottommost_file_compaction_delay", "4294967295");
+    properties.setProperty(
+        "bottommost_file_compaction_delay", Long.toString(REWRITE_DELAY.toSeconds()));
     ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
     Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
     return options;
   }
 
   /** Each memtable gets half of the configured size, because both memtables are flushed when one is full. */
-  private static ColumnFamilyOptions common(ColumnFamilyOptions options, RocksSettings settings) {
+  private static ColumnFamilyOptions common(ColumnFamilyOptions options, long memtableBytes) {
     return options
-        .setWriteBufferSize(settings.memtableBytes() / 2)
+        .setWriteBufferSize(memtableBytes / 2)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setLevelCompactionDynamicLevelBytes(true);
   }

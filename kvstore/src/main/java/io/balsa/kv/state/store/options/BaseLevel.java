@@ -1,4 +1,4 @@
-package io.balsa.kv.state.store;
+package io.balsa.kv.state.store.options;
 
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LevelMetaData;
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each compaction of level 0 rewrites the whole base level. No fixed size suits all workloads: level 0 holds 1 MB
  * if the values are large, because only the history contains them, and 30 MB if they are small.
  */
-final class BaseLevel {
+public final class BaseLevel {
   private static final Logger LOG = LoggerFactory.getLogger(BaseLevel.class);
 
   private static final int RATIO_TO_LEVEL_0 = 2;
@@ -26,7 +26,7 @@ final class BaseLevel {
   private long bytes = BYTES_MAX;
 
   /** Resizes the level if its size is off by a factor of more than two. Called after a flush. */
-  synchronized void adjust(RocksDB db, ColumnFamilyHandle column) {
+  public synchronized void adjust(RocksDB db, ColumnFamilyHandle column) {
     LevelMetaData flushed = db.getColumnFamilyMetaData(column).levels().get(0);
     if (flushed.files().size() < ColumnOptions.FLUSHED_FILES_MAX / 2) {
       return; // Too few files for an estimate.
