@@ -1,6 +1,7 @@
 package io.balsa.kv.server;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
@@ -8,13 +9,19 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.LogFlags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.log.LogSetup;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsSettings;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
@@ -29,6 +36,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -43,6 +51,7 @@ import java.util.stream.Stream;
 final class ClassArchiveTraining {
   private static final int MEMBERS = 3;
   private static final ByteString KEY = ByteString.copyFromUtf8("training");
+  private static final ByteString END = ByteString.copyFromUtf8("u");
 
   private final Path dir;
   private final List<Integer> ports;
@@ -163,7 +172,7 @@ final class ClassArchiveTraining {
   }
 
   /** Sends one call of each kind and closes the channel. */
-  private static void call(ManagedChannel channel) {
+  private static void call(ManagedChannel channel) throws InterruptedException {
     try {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
       long lease =
@@ -171,13 +180,46 @@ final class ClassArchiveTraining {
               .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
               .getID();
       PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).setLease(lease).build();
+      CountDownLatch event = watch(channel);
       kv.put(put);
       kv.txn(TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put)).build());
       kv.range(RangeRequest.newBuilder().setKey(KEY).build());
       kv.range(RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build());
+      kv.range(RangeRequest.newBuilder().setKey(KEY).setRangeEnd(END).build());
+      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
+      if (!event.await(1, TimeUnit.MINUTES)) {
+        throw new IllegalStateException("the watch has received no event");
+      }
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  /** Watches the key from its first revision on. Returns a latch that opens with the first event. */
+  private static CountDownLatch watch(ManagedChannel channel) {
+    CountDownLatch event = new CountDownLatch(1);
+    ClientCall<WatchRequest, WatchResponse> call =
+        channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(WatchResponse response) {
+            if (response.getEventsCount() > 0) {
+              event.countDown();
+            }
+          }
+        },
+        new Metadata());
+    call.request(Integer.MAX_VALUE);
+    WatchRequest.Builder request = WatchRequest.newBuilder();
+    request
+        .getCreateRequestBuilder()
+        .setKey(KEY)
+        .setRangeEnd(END)
+        .setStartRevision(1)
+        .setPrevKv(true);
+    call.sendMessage(request.build());
+    return event;
   }
 
   private static void copyFiles(Path from, Path to) throws IOException {
