@@ -94,6 +94,15 @@ groups:
           summary: "{{ $labels.job }}: {{ $labels.instance }} rejects clients ({{ $labels.reason }})"
           description: "The member ended {{ $value | humanize }} connections or calls in ten minutes to protect itself."
 
+      - alert: BalsaPrefixQuotaAlmostFull
+        expr: max by (job, prefix) (balsa_prefix_used_bytes{job=~".*balsa.*"} / balsa_prefix_quota_bytes) > 0.9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: the prefix {{ $labels.prefix }} has almost reached its quota"
+          description: "{{ $value | humanizePercentage }} of the quota is in use. Writes that exceed it are rejected."
+
       - alert: BalsaHeapAlmostFull
         expr: jvm_memory_pool_collection_used_bytes{job=~".*balsa.*", pool="Tenured Gen"} / jvm_memory_pool_max_bytes > 0.85
         for: 15m

@@ -1,5 +1,6 @@
 package io.balsa.kv.auth;
 
+import io.grpc.Context;
 import io.grpc.ServerCall;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -21,9 +22,10 @@ final class DeferredCall<Q> extends ServerCall.Listener<Q> {
   DeferredCall<Q> startAfter(
       CompletableFuture<?> future, Supplier<ServerCall.Listener<Q>> start, ServerCall<Q, ?> call) {
     var unused =
-        future.whenComplete(
+        future.whenCompleteAsync(
             (result, failure) ->
-                start(() -> failure == null ? start.get() : AuthInterceptor.reject(call, failure)));
+                start(() -> failure == null ? start.get() : AuthInterceptor.reject(call, failure)),
+            Context.current().fixedContextExecutor(Runnable::run));
     return this;
   }
 

@@ -31,7 +31,7 @@ final class GatewayContext implements ServerInterceptor {
   }
 
   /** Adds the client to the metadata, and returns the metadata. */
-  static Metadata from(ClientId client, Metadata metadata) {
+  static Metadata addClient(ClientId client, Metadata metadata) {
     metadata.put(CLIENT, client);
     return metadata;
   }

@@ -70,7 +70,8 @@ public final class JsonGateway implements HttpHandler, AutoCloseable {
         WebSocketCall.MESSAGE_BYTES_MAX,
         new WebSocketCall(
             method,
-            GatewayContext.from(exchange.client(), GatewayMetadata.ofWebSocket(exchange.headers())),
+            GatewayContext.addClient(
+                exchange.client(), GatewayMetadata.ofWebSocket(exchange.headers())),
             channel,
             threads,
             responses.open()));
@@ -79,7 +80,7 @@ public final class JsonGateway implements HttpHandler, AutoCloseable {
   private void call(
       HttpExchange exchange, GatewayMethod method, Channel channel, CallOptions options) {
     new GatewayCall(exchange, method, channel, options, messageBytesMax, responses.open())
-        .start(GatewayContext.from(exchange.client(), GatewayMetadata.of(exchange.headers())));
+        .start(GatewayContext.addClient(exchange.client(), GatewayMetadata.of(exchange.headers())));
   }
 
   private static void rejectStopping(HttpExchange exchange) {

@@ -8,6 +8,7 @@ import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
+import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.history.PublishedState;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
@@ -33,18 +35,24 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   private final KvStateMachine state;
   private final Executor reads;
   private final PrefixSizes sizes;
-  private final LogLimiter lines = new LogLimiter(1);
+  private final ClientRejections rejections;
+  private final Map<ByteString, LogLimiter> lines = new ConcurrentHashMap<>();
 
   /**
    * Must be created before entries are applied, and closed before the state.
    *
    * @param reads runs tasks that may wait for the disk
    */
-  public PrefixQuotas(QuotaSettings settings, KvStateMachine state, Executor reads) {
+  public PrefixQuotas(
+      QuotaSettings settings, KvStateMachine state, Executor reads, ClientRejections rejections) {
     this.quotas = settings.prefixBytes();
     this.state = state;
     this.reads = reads;
+    this.rejections = rejections;
     this.sizes = new PrefixSizes(state, quotas.keySet());
+    quotas.forEach(
+        (prefix, bytes) ->
+            LOG.info("quota of the prefix '{}': {} bytes", TextFormat.escapeBytes(prefix), bytes));
   }
 
   /** Returns the quota of each prefix in bytes. */
@@ -60,7 +68,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   /** Reads the current values only if the command wouldn't fit in addition to them. */
   @Override
   public CompletableFuture<Optional<KvError>> check(KvCommand.Builder command) {
-    if (quotas.isEmpty() || exceededPrefix(command, key -> 0).isEmpty()) {
+    if (quotas.isEmpty() || excess(command, key -> 0).isEmpty()) {
       return AdmissionControl.admitted();
     }
     KvCommand built = command.build();
@@ -78,10 +86,9 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
         // Otherwise, the error would reveal the size of a value to a user without permission.
         CommandAuthorizer.check(command, now.auth(), lease -> List.of());
       }
-      Optional<ByteString> exceeded =
-          exceededPrefix(command, key -> currentSize(now.reader(), key));
-      exceeded.ifPresent(this::logRefusal);
-      return exceeded.map(prefix -> KvError.PREFIX_QUOTA_EXCEEDED);
+      Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));
+      excess.ifPresent(this::report);
+      return excess.map(found -> KvError.PREFIX_QUOTA_EXCEEDED);
     } finally {
       now.snapshot().close();
     }
@@ -92,29 +99,36 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     return PrefixSizes.sizeOf(version == null ? null : version.toKeyValue(key, reader.rows()));
   }
 
-  private Optional<ByteString> exceededPrefix(
+  /** A command's growth that doesn't fit into the quota of a prefix. All sizes are bytes. */
+  private record Excess(ByteString prefix, long growth, long used, long quota) {}
+
+  private Optional<Excess> excess(
       KvCommandOrBuilder command, ToLongFunction<ByteString> currentSize) {
     for (Map.Entry<ByteString, Long> quota : quotas.entrySet()) {
       ByteString prefix = quota.getKey();
       long growth = new PrefixGrowth(prefix, currentSize).of(command);
-      if (growth > 0 && growth > quota.getValue() - sizes.bytes(prefix)) {
-        return Optional.of(prefix);
+      long used = sizes.bytes(prefix);
+      if (growth > 0 && growth > quota.getValue() - used) {
+        return Optional.of(new Excess(prefix, growth, used, quota.getValue()));
       }
     }
     return Optional.empty();
   }
 
-  private void logRefusal(ByteString prefix) {
+  private void report(Excess excess) {
+    rejections.add(ClientRejections.Reason.PREFIX_QUOTA);
     lines
+        .computeIfAbsent(excess.prefix, first -> new LogLimiter(1))
         .admit(System.nanoTime())
         .ifPresent(
             omitted ->
                 LOG.warn(
-                    "rejected a write to the prefix '{}', which uses {} of its {} bytes; delete"
-                        + " keys with this prefix, or raise --balsa-prefix-quotas{}",
-                    TextFormat.escapeBytes(prefix),
-                    sizes.bytes(prefix),
-                    quotas.get(prefix),
+                    "rejected a write that would add {} bytes to the prefix '{}', which uses {} of"
+                        + " its {} bytes; delete keys with this prefix, or raise --balsa-prefix-quotas{}",
+                    excess.growth,
+                    TextFormat.escapeBytes(excess.prefix),
+                    excess.used,
+                    excess.quota,
                     LogLimiter.suffix(omitted)));
   }
 

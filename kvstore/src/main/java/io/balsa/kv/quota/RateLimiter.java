@@ -11,6 +11,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,13 +43,23 @@ public final class RateLimiter implements ServerInterceptor {
   private final long otherClients;
   private final ClientRejections rejections;
   private final TokenBuckets buckets = new TokenBuckets();
-  private final LogLimiter lines = new LogLimiter(1);
+
+  /** The log lines of each name with a limit of its own, and of all other clients together. */
+  private final Map<String, LogLimiter> lines = new ConcurrentHashMap<>();
 
   public RateLimiter(QuotaSettings settings, ClientRejections rejections) {
     this.callsPerSecond = settings.callsPerSecond();
     this.otherClients =
         callsPerSecond.getOrDefault(QuotaSettings.OTHER_CLIENTS, QuotaSettings.UNLIMITED);
     this.rejections = rejections;
+    new TreeMap<>(callsPerSecond).forEach(RateLimiter::logLimit);
+  }
+
+  private static void logLimit(String name, long limit) {
+    LOG.info(
+        "rate limit of {}: {}",
+        name.equals(QuotaSettings.OTHER_CLIENTS) ? "each other client" : "client '" + name + "'",
+        limit == QuotaSettings.UNLIMITED ? "none" : limit + " calls per second");
   }
 
   @Override
@@ -71,7 +83,10 @@ public final class RateLimiter implements ServerInterceptor {
       return true;
     }
     rejections.add(ClientRejections.Reason.RATE_LIMIT);
+    String entry =
+        callsPerSecond.containsKey(client.name()) ? client.name() : QuotaSettings.OTHER_CLIENTS;
     lines
+        .computeIfAbsent(entry, first -> new LogLimiter(1))
         .admit(now)
         .ifPresent(
             omitted ->

@@ -16,13 +16,9 @@ public interface AdmissionControl {
    */
   CompletableFuture<Optional<KvError>> check(KvCommand.Builder command);
 
-  /** Returns a control that asks {@code next} about the commands that {@code first} admits. */
-  static AdmissionControl of(
-      Function<KvCommand.Builder, Optional<KvError>> first, AdmissionControl next) {
-    return command -> {
-      Optional<KvError> refusal = first.apply(command);
-      return refusal.isPresent() ? CompletableFuture.completedFuture(refusal) : next.check(command);
-    };
+  /** Returns a control that also asks {@code next} about the commands that this one admits. */
+  default AdmissionControl and(Function<KvCommand.Builder, Optional<KvError>> next) {
+    return command -> check(command).thenApply(refusal -> refusal.or(() -> next.apply(command)));
   }
 
   /** Returns the result of a check that admits a command. */

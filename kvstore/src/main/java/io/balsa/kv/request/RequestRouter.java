@@ -113,7 +113,7 @@ public final class RequestRouter implements AutoCloseable {
       return CompletableFuture.failedFuture(KvError.REQUEST_TOO_LARGE.exception());
     }
     CompletableFuture<Optional<KvError>> check = admission.check(command);
-    // Only the proposal's own future stops the retries when it is cancelled.
+    // Nearly all checks are complete, and then need no further future.
     return check.isDone() && !check.isCompletedExceptionally()
         ? start(check.join(), encoded, response)
         : check.thenCompose(refusal -> start(refusal, encoded, response));

@@ -15,7 +15,8 @@ public final class ClientRejections {
     TOO_MANY_LARGE_REQUESTS,
     SLOW_REQUEST,
     SLOW_RESPONSE,
-    RATE_LIMIT
+    RATE_LIMIT,
+    PREFIX_QUOTA
   }
 
   private final Map<Reason, LongAdder> counts = new EnumMap<>(Reason.class);

@@ -24,7 +24,6 @@ import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
-import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.LeaderChannel;
 import io.balsa.kv.request.MemberContext;
@@ -71,6 +70,7 @@ final class LocalMember {
   private static final Logger log = LoggerFactory.getLogger(LocalMember.class);
 
   private final ServerConfig config;
+  private final ClientMemory memory = ClientMemory.ofHeap();
   private final MemberIdentity self;
   private final ClusterMembers members;
   private final MemberContext context;
@@ -118,8 +118,8 @@ final class LocalMember {
     TlsContexts toLeader = tls.toLeader(new LeaderCertificateVerifier(members, peerPorts));
     ReadPool reads = readPool(resources);
     this.prefixQuotas = prefixQuotas(state, reads, resources);
-    RequestRouter admitting =
-        router.withAdmission(AdmissionControl.of(quota::refusal, prefixQuotas));
+    // The store's quota comes last, because it counts each command that it admits.
+    RequestRouter admitting = router.withAdmission(prefixQuotas.and(quota::refusal));
     this.context = context(state, replica, admitting, toLeader, traffic, reads, resources);
     // Features are created before the Raft host and must be closed before it.
     ResourceStack raft = new ResourceStack();
@@ -132,7 +132,7 @@ final class LocalMember {
     SlowApplyLog timedState = new SlowApplyLog(state, config.slowLimits());
     this.metrics = metrics(timedState);
     this.auth = new AuthFeature(context, config.auth());
-    this.rateLimiter = new RateLimiter(config.quotas(), context.memory().rejections());
+    this.rateLimiter = new RateLimiter(config.quotas(), memory.rejections());
     LeaseFeature leases = new LeaseFeature(context);
     WatchFeature watches =
         new WatchFeature(context, components.events(state), config.watch(), auth.interceptor());
@@ -193,7 +193,7 @@ final class LocalMember {
   }
 
   private PrefixQuotas prefixQuotas(KvStateMachine state, ReadPool reads, ResourceStack resources) {
-    PrefixQuotas quotas = new PrefixQuotas(config.quotas(), state, reads);
+    PrefixQuotas quotas = new PrefixQuotas(config.quotas(), state, reads, memory.rejections());
     resources.add("the quotas of prefixes", quotas::close);
     return quotas;
   }
@@ -283,7 +283,6 @@ final class LocalMember {
     resources.add("the channel to the leader", leaderChannel::close);
     replica.addListener(status -> leaderChannel.disconnectFromFormerLeader());
     replica.addListener(router::onStatus);
-    ClientMemory memory = ClientMemory.ofHeap();
     state.limitResponses(memory.responses()::spare);
     if (traffic.isEnabled()) {
       state.addListener(traffic);

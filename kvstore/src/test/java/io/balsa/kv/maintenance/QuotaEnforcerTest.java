@@ -15,7 +15,6 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.ImmediateReplica;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
@@ -28,6 +27,7 @@ import io.balsa.kv.state.store.HeapStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -61,7 +61,7 @@ class QuotaEnforcerTest {
 
   private RequestRouter admittedBy(QuotaEnforcer quota) {
     return router.withAdmission(
-        AdmissionControl.of(quota::refusal, command -> AdmissionControl.admitted()));
+        command -> CompletableFuture.completedFuture(quota.refusal(command)));
   }
 
   @Test

@@ -76,8 +76,19 @@ final class QuotaTest {
       client.put("ada/3", value(40));
       assertThat(metrics(cluster))
           .contains(
+              "balsa_client_rejections_total{reason=\"prefix_quota\"} 3",
               "balsa_prefix_used_bytes{prefix=\"ada/\"} 95",
               "balsa_prefix_quota_bytes{prefix=\"ada/\"} 100");
+    }
+  }
+
+  @Test
+  void rejectedWritesDoNotCountTowardsTheQuotaOfTheStore() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS, "--quota-backend-bytes=1500000");
+        MemberClient client = new MemberClient(cluster, 0)) {
+      for (int put = 0; put < 20; put++) {
+        assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/1", value(1_000_000)));
+      }
     }
   }
 

@@ -15,7 +15,8 @@ final class QuotaFlags {
   private static final String QUOTAS = "balsa-prefix-quotas";
 
   private static final Pattern RATE = Pattern.compile("[1-9][0-9]{0,6}");
-  private static final Pattern SIZE = Pattern.compile("([0-9]{1,18})|([0-9]{1,9})([KMG])iB");
+  private static final Pattern SIZE =
+      Pattern.compile("([1-9][0-9]{0,17})|([1-9][0-9]{0,8})([KMG])iB");
 
   private QuotaFlags() {}
 
@@ -37,6 +38,14 @@ final class QuotaFlags {
         throw new UsageException("--" + flag + ": '" + element + "' must have the form " + form);
       }
       String name = element.substring(0, separator);
+      if (name.contains("=") && name.contains(";")) {
+        throw new UsageException(
+            "--" + flag + ": separate the limits in '" + element + "' with commas");
+      }
+      if (name.endsWith("*") && !(flag.equals(RATES) && name.equals(QuotaSettings.OTHER_CLIENTS))) {
+        throw new UsageException(
+            "--" + flag + ": '" + name + "' can't contain a wildcard; use the form " + form);
+      }
       if (limits.put(name, parser.applyAsLong(element.substring(separator + 1))) != null) {
         throw new UsageException("--" + flag + ": '" + name + "' has two limits");
       }
@@ -67,7 +76,7 @@ final class QuotaFlags {
               + QUOTAS
               + ": '"
               + text
-              + "' must be a whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");
+              + "' must be a positive whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");
     }
     return size.group(1) != null
         ? Long.parseLong(size.group(1))
