@@ -18,7 +18,10 @@ public final class VersionCache {
   public static final VersionRow ABSENT = new VersionRow(HistoryPosition.NONE, 0, 0, 0, null);
 
   private static final int SLOTS_MIN = 1 << 10;
-  private static final int SLOTS_MAX = 1 << 18;
+  private static final int SLOTS_MAX = 1 << 24;
+
+  /** The heap per slot. A slot with a key of 50 bytes takes a sixteenth of this. */
+  private static final int HEAP_BYTES_PER_SLOT = 1800;
 
   /** The number of slots in a set. The checksums of a set fit into one CPU cache line. */
   private static final int SLOTS_PER_SET = 8;
@@ -38,7 +41,9 @@ public final class VersionCache {
   /** The version in each slot, as five numbers: revision, sub-revision, create revision, version, lease. */
   private long[] fields = new long[SLOTS_MIN * FIELDS];
 
-  private final boolean isDisabled;
+  /** 0 if the cache is disabled. */
+  private final int slotsMax;
+
   private int used;
 
   /** The position, within its set, of the slot that was evicted last. */
@@ -46,22 +51,28 @@ public final class VersionCache {
 
   private final CRC32C crc = new CRC32C();
 
+  /** Creates a cache that grows to about a sixteenth of the heap: 262,144 keys with 512 MB. */
   public VersionCache() {
-    this(false);
+    this(slotsFor(Runtime.getRuntime().maxMemory()));
   }
 
-  private VersionCache(boolean isDisabled) {
-    this.isDisabled = isDisabled;
+  VersionCache(int slotsMax) {
+    this.slotsMax = slotsMax;
+  }
+
+  static int slotsFor(long heapBytes) {
+    long slots = Long.highestOneBit(heapBytes / HEAP_BYTES_PER_SLOT);
+    return (int) Math.max(SLOTS_MIN, Math.min(SLOTS_MAX, slots));
   }
 
   /** Returns a cache that never contains a version. */
   public static VersionCache disabled() {
-    return new VersionCache(true);
+    return new VersionCache(0);
   }
 
   /** Returns a key's newest version, {@link #ABSENT} if the key doesn't exist, or null if it isn't cached. */
   public @Nullable VersionRow get(byte[] row) {
-    if (isDisabled) {
+    if (slotsMax == 0) {
       return null;
     }
     int slot = find(row, checksum(row));
@@ -78,7 +89,7 @@ public final class VersionCache {
 
   /** Caches the newest version of a row's key; {@link #ABSENT} if the key doesn't exist. */
   public void put(byte[] row, VersionRow version) {
-    if (isDisabled || row.length > KEY_BYTES_MAX) {
+    if (slotsMax == 0 || row.length > KEY_BYTES_MAX) {
       return;
     }
     int checksum = checksum(row);
@@ -130,7 +141,7 @@ public final class VersionCache {
   }
 
   private int allocate(byte[] row, int checksum) {
-    if (2 * used >= checksums.length && checksums.length < SLOTS_MAX) {
+    if (2 * used >= checksums.length && checksums.length < slotsMax) {
       grow();
     }
     int slot = freeSlot(checksum);

@@ -7,11 +7,12 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Cached versions are correct, and most recently used keys are cached. */
 class VersionCacheTest {
-  private final VersionCache cache = new VersionCache();
+  private final VersionCache cache = new VersionCache(VersionCache.slotsFor(500 << 20));
 
   private static byte[] row(int number) {
     byte[] key = ByteBuffer.allocate(4 + number % 7).putInt(number).array();
@@ -44,6 +45,17 @@ class VersionCacheTest {
         assertThat(cached).isEqualTo(expected.get(key));
       }
     }
+  }
+
+  @Test
+  void smallHeapHasSmallCache() {
+    VersionCache small = new VersionCache(VersionCache.slotsFor(32 << 20));
+    int keys = 300_000;
+    for (int i = 0; i < keys; i++) {
+      small.put(row(i), version(i + 1, i));
+    }
+    assertThat(IntStream.range(0, keys).filter(i -> small.get(row(i)) != null).count())
+        .isBetween(10_000L, 20_000L);
   }
 
   @Test
