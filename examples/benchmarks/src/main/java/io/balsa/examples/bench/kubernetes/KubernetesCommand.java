@@ -6,7 +6,9 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
+import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
+import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +38,7 @@ import picocli.CommandLine.Option;
       "  LISTS/S    complete lists per second that the ten clients received beside the renewals",
       "  QUIET P99  p99 of the renewals without lists; ×QUIET p99 with lists, divided by this"
           + " figure",
+      "  ×SCALE     CPU/OP divided by that of the same system at the first --scale",
       "  ERR        failed calls",
       "  ×OPS, ×CPU, ×P50, ×P99 Balsa divided by etcd in the same run; higher is better for OPS,"
           + " lower for the others",
@@ -68,6 +71,7 @@ public final class KubernetesCommand extends BenchCommand {
           Column.number("toServerMicros", "×CPU", 2),
           Column.number("toP50Millis", "×P50", 2),
           Column.number("toP99Millis", "×P99", 2),
+          Column.number("toFirstScale", "×SCALE", 2),
           Column.number("listsPerSecond", "LISTS/S", 1),
           Column.number("quietP99Millis", "QUIET P99", 2),
           Column.number("toQuiet", "×QUIET", 2));
@@ -95,8 +99,7 @@ public final class KubernetesCommand extends BenchCommand {
       paramLabel = "N",
       split = ",",
       description =
-          "Multiply the numbers of nodes and pods. With several numbers, such as 1,20, measure new"
-              + " clusters for each of them (default: 1).")
+          "Multiply the numbers of nodes and pods. With several numbers, such as 1,20, start clusters for each of them and alternate between them (default: 1).")
   private List<Integer> scales = List.of(1);
 
   @Option(
@@ -125,36 +128,67 @@ public final class KubernetesCommand extends BenchCommand {
     scales.forEach(scale -> atLeast("--scale", scale, 1));
     List<String> systems = options.targets(report);
     report.begin(COLUMNS);
-    for (int scale : scales) {
-      measure(report, systems, size.times(scale), clientCount);
+    List<Subject> all = new ArrayList<>();
+    try {
+      List<Scale> opened = new ArrayList<>();
+      for (int scale : scales) {
+        List<Workload> workloads = workloads(report, size.times(scale), clientCount);
+        opened.add(new Scale(open(report, systems, all), workloads));
+      }
+      for (int workload = 0; workload < opened.get(0).workloads.size(); workload++) {
+        measure(report, opened, workload);
+      }
+    } finally {
+      all.forEach(Subject::close);
     }
   }
 
-  private void measure(Report report, List<String> systems, ClusterSize size, int clientCount) {
+  /** The clusters of all systems with one number of objects. */
+  private record Scale(Comparison comparison, List<Workload> workloads) {}
+
+  private List<Workload> workloads(Report report, ClusterSize size, int clientCount) {
     SimulatedClusters clusters = new SimulatedClusters(size, report);
-    List<Workload> workloads =
-        options.select(
-            List.of(
-                new MixWorkload(clusters, clientCount, apiServers),
-                new ListWorkload(clusters, LIST_CLIENTS, 500),
-                new ListWorkload(clusters, LIST_CLIENTS, 10_000),
-                new ListWorkload(clusters, LIST_CLIENTS, ObjectList.STREAM),
-                new RestartWorkload(clusters, ObjectList.STREAM),
-                new FloodWorkload(clusters, FLOOD_CLIENTS)));
-    List<Subject> subjects = new ArrayList<>();
-    try {
-      options.open(report, systems, FLAGS, subjects);
-      if (subjects.stream().anyMatch(subject -> subject.cluster().isEmpty())) {
-        throw new ExampleException("bench kubernetes can't use a running cluster");
+    return options.select(
+        List.of(
+            new MixWorkload(clusters, clientCount, apiServers),
+            new ListWorkload(clusters, LIST_CLIENTS, 500),
+            new ListWorkload(clusters, LIST_CLIENTS, 10_000),
+            new ListWorkload(clusters, LIST_CLIENTS, ObjectList.STREAM),
+            new RestartWorkload(clusters, ObjectList.STREAM),
+            new FloodWorkload(clusters, FLOOD_CLIENTS)));
+  }
+
+  /** Starts a cluster of each system and adds it to {@code all}, also if a later one fails. */
+  private Comparison open(Report report, List<String> systems, List<Subject> all) {
+    int first = all.size();
+    options.open(report, systems, FLAGS, all);
+    List<Subject> subjects = List.copyOf(all.subList(first, all.size()));
+    if (subjects.stream().anyMatch(subject -> subject.cluster().isEmpty())) {
+      throw new ExampleException("bench kubernetes can't use a running cluster");
+    }
+    return new Comparison(report, subjects, CONNECTIONS, options.rounds(), isQuick());
+  }
+
+  /** Alternates between the scales, too, because the speed of a machine varies. */
+  private static void measure(Report report, List<Scale> scales, int workloadIndex) {
+    List<Comparison.Measurement> measurements = new ArrayList<>();
+    for (Scale scale : scales) {
+      Workload workload = scale.workloads.get(workloadIndex);
+      scale.comparison.warmUp(workload);
+      measurements.add(scale.comparison.new Measurement(workload));
+    }
+    while (measurements.get(0).hasNextRound()) {
+      measurements.forEach(Comparison.Measurement::nextRound);
+    }
+    List<Row> firstScale = measurements.get(0).rows();
+    firstScale.forEach(report::add);
+    for (Comparison.Measurement measurement : measurements.subList(1, measurements.size())) {
+      List<Row> rows = measurement.rows();
+      for (int system = 0; system < rows.size(); system++) {
+        Row row = rows.get(system);
+        report.add(
+            row.with("toFirstScale", Ratios.of(row, firstScale.get(system), "serverMicros")));
       }
-      Comparison comparison =
-          new Comparison(report, subjects, CONNECTIONS, options.rounds(), isQuick());
-      for (Workload workload : workloads) {
-        comparison.warmUp(workload);
-        comparison.measure(workload);
-      }
-    } finally {
-      subjects.forEach(Subject::close);
     }
   }
 

@@ -51,9 +51,31 @@ public final class Comparison {
 
   /** Adds one row per cluster to the report. */
   public void measure(Workload workload) {
-    Map<String, List<Row>> results = new LinkedHashMap<>();
-    Span span = new Span(measured.dividedBy(4), measured);
-    for (int round = 1; round <= rounds; round++) {
+    Measurement measurement = new Measurement(workload);
+    while (measurement.hasNextRound()) {
+      measurement.nextRound();
+    }
+    measurement.rows().forEach(report::add);
+  }
+
+  /** The rounds of one workload. The rounds of several measurements can alternate. */
+  public final class Measurement {
+    private final Workload workload;
+    private final Map<String, List<Row>> results = new LinkedHashMap<>();
+    private int round;
+
+    public Measurement(Workload workload) {
+      this.workload = workload;
+    }
+
+    public boolean hasNextRound() {
+      return round < rounds;
+    }
+
+    /** Runs the workload once against each cluster. */
+    public void nextRound() {
+      round++;
+      Span span = new Span(measured.dividedBy(4), measured);
       for (Subject subject : subjects) {
         report.progress(
             workload.title() + ", round " + round + " of " + rounds + ": " + subject.name());
@@ -69,10 +91,12 @@ public final class Comparison {
         }
       }
     }
-    Map<String, Row> medians = new LinkedHashMap<>();
-    results.forEach((name, rows) -> medians.put(name, Ratios.medians(rows)));
-    for (Subject subject : subjects) {
-      report.add(complete(workload, subject, medians));
+
+    /** Returns one row per cluster. */
+    public List<Row> rows() {
+      Map<String, Row> medians = new LinkedHashMap<>();
+      results.forEach((name, rows) -> medians.put(name, Ratios.medians(rows)));
+      return subjects.stream().map(subject -> complete(workload, subject, medians)).toList();
     }
   }
 
