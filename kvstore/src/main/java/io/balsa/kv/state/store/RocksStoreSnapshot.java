@@ -103,8 +103,14 @@ final class RocksStoreSnapshot implements StoreSnapshot {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-      // Unlike get(), this call reports a cache miss without an exception, which would cost more
-      // than the read.
+      ColumnFamilies columns = database.columns();
+      return columns.of(key) == columns.appendOnly()
+          ? getRarelyCached(key)
+          : RocksStoreSnapshot.this.get(key, readOptions);
+    }
+
+    /** A microsecond slower than a plain read, but needs no native exception to report a cache miss. */
+    private byte @Nullable [] getRarelyCached(byte[] key) {
       Holder<byte[]> value = new Holder<>();
       retain();
       try {

@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks all ordered stores against a sorted map. */
 class OrderedStoreTest {
@@ -53,9 +53,11 @@ class OrderedStoreTest {
     }
   }
 
-  @Test
-  void memoryReaderDoesNotReadTheDisk() {
-    byte[] key = {1};
+  /** The second table has its own column family. */
+  @ParameterizedTest
+  @ValueSource(bytes = {1, 5 * 23})
+  void memoryReaderDoesNotReadTheDisk(byte table) {
+    byte[] key = {table};
     try (OrderedStore store = open(Kind.ROCKS)) {
       StoreWrites writes = new StoreWrites();
       writes.put(key, new byte[] {2});
@@ -73,6 +75,7 @@ class OrderedStoreTest {
       assertThat(snapshot.get(key)).containsExactly(2);
       assertThat(memory.get(key)).as("in the block cache").containsExactly(2);
       assertThat(memory.getValuePrefix(key, 1)).containsExactly(2);
+      assertThat(memory.get(new byte[] {table, 0})).isNull();
     }
   }
 
