@@ -35,7 +35,7 @@ public final class Tables {
    */
   private static final byte LATEST = 'K';
 
-  /** The append-only history table. It has its own column family, so that its files never need to be rewritten. */
+  /** The append-only history table. It has its own column family, so that new rows needn't be rewritten. */
   public static final byte LOG = 'L';
 
   private static final byte INDEX = 'I';
