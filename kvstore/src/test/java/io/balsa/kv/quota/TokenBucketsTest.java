@@ -9,7 +9,7 @@ final class TokenBucketsTest {
   private static final long SECOND = 1_000_000_000;
 
   /** The clock overflows during the tests. */
-  private static final long START = Long.MAX_VALUE - SECOND / 2;
+  private final long start = Math.subtractExact(Long.MAX_VALUE, SECOND / 2);
 
   private static final ClientId ADA = new ClientId("ada", "");
 
@@ -25,15 +25,15 @@ final class TokenBucketsTest {
 
   @Test
   void bucketHoldsOneSecondAndRefillsAtItsRate() {
-    assertThat(takeAll(ADA, 100, START)).isEqualTo(100);
-    assertThat(takeAll(ADA, 100, START + SECOND / 4)).isEqualTo(25);
-    assertThat(takeAll(ADA, 100, START + 60 * SECOND)).isEqualTo(100);
+    assertThat(takeAll(ADA, 100, start)).isEqualTo(100);
+    assertThat(takeAll(ADA, 100, start + SECOND / 4)).isEqualTo(25);
+    assertThat(takeAll(ADA, 100, start + 60 * SECOND)).isEqualTo(100);
   }
 
   @Test
   void fullBucketsAreForgottenAndEmptyOnesAreKept() {
     for (int host = 0; host < 100_000; host++) {
-      long now = START + host * (SECOND / 1000);
+      long now = start + host * (SECOND / 1000);
       assertThat(takeAll(ADA, 1, now)).isEqualTo(host % 1000 == 0 ? 1 : 0);
       assertThat(buckets.tryTake(new ClientId("", "host " + host), 10, now)).isTrue();
     }
