@@ -158,13 +158,21 @@ final class LocalMember {
       InitialDataCheck.run(context, peerPorts);
     }
 
-    RaftHost host = startHost(directory, openLog(components, directory.log()));
-    raft.add("the Raft host", host::close);
-    directory.recordLogLocation();
-    this.node = host.openGroup(GroupId.DEFAULT, timedState, initialVoters());
+    this.node = openNode(components, directory, timedState, raft);
     replica.attach(node);
     features.forEach(Feature::start);
     completeWhenStopped(directory);
+  }
+
+  private RaftNode<KvResult> openNode(
+      MemberComponents components,
+      DataDirectory directory,
+      SlowApplyLog state,
+      ResourceStack raft) {
+    RaftHost host = startHost(directory, openLog(components, directory.log()));
+    raft.add("the Raft host", host::close);
+    directory.recordLogLocation();
+    return host.openGroup(GroupId.DEFAULT, state, initialVoters());
   }
 
   private NodeReplica createReplica() {

@@ -39,7 +39,10 @@ final class MixinMetricsTest {
   @Test
   void memberExposesAllMetricsOfEtcdsMixin(@TempDir Path dir) throws Exception {
     try (TestCluster cluster = TestCluster.stopped(dir, 2);
-        KvServer first = KvServer.start(cluster.config(0, "--metrics=extensive"), FREQUENT_CHECKS);
+        KvServer first =
+            KvServer.start(
+                cluster.config(0, "--metrics=extensive", "--balsa-prefix-quotas=key=1MiB"),
+                FREQUENT_CHECKS);
         KvServer second = KvServer.start(cluster.config(1), FREQUENT_CHECKS);
         MemberClient client = new MemberClient(cluster, 0)) {
       first.ready().get(30, TimeUnit.SECONDS);
