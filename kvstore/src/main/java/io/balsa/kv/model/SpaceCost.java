@@ -9,6 +9,7 @@ import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /**
  * Estimates by how many bytes a command enlarges the store, with etcd's formula. Commands that free space (deletes,
@@ -22,8 +23,7 @@ public final class SpaceCost {
 
   public static long of(KvCommandOrBuilder command) {
     return switch (command.getBodyCase()) {
-      case PUT -> of(command.getPut());
-      case TXN -> of(command.getTxn());
+      case PUT, TXN -> ofPuts(command, SpaceCost::of);
       case LEASE_GRANT -> LEASE_BYTES;
       case FOLLOWED_CHANGES -> of(command.getFollowedChanges());
       default -> 0;
@@ -48,18 +48,29 @@ public final class SpaceCost {
     return sum;
   }
 
-  /** Returns the cost of the more expensive branch, because the transaction's comparisons aren't evaluated yet. */
-  private static long of(TxnRequest txn) {
-    return Math.max(of(txn.getSuccessList()), of(txn.getFailureList()));
+  /**
+   * Adds up the costs of the puts in a command. Of a transaction, the more expensive branch counts, because its
+   * comparisons aren't evaluated yet.
+   */
+  public static long ofPuts(KvCommandOrBuilder command, ToLongFunction<PutRequest> cost) {
+    return switch (command.getBodyCase()) {
+      case PUT -> cost.applyAsLong(command.getPut());
+      case TXN -> ofPuts(command.getTxn(), cost);
+      default -> 0;
+    };
   }
 
-  private static long of(List<RequestOp> branch) {
+  private static long ofPuts(TxnRequest txn, ToLongFunction<PutRequest> cost) {
+    return Math.max(ofPuts(txn.getSuccessList(), cost), ofPuts(txn.getFailureList(), cost));
+  }
+
+  private static long ofPuts(List<RequestOp> branch, ToLongFunction<PutRequest> cost) {
     long sum = 0;
     for (RequestOp op : branch) {
       if (op.hasRequestPut()) {
-        sum += of(op.getRequestPut());
+        sum += cost.applyAsLong(op.getRequestPut());
       } else if (op.hasRequestTxn()) {
-        sum += of(op.getRequestTxn());
+        sum += ofPuts(op.getRequestTxn(), cost);
       }
     }
     return sum;

@@ -5,6 +5,8 @@ import com.google.protobuf.TextFormat;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.LogLimiter;
+import io.balsa.kv.model.SpaceCost;
+import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.AdmissionControl;
@@ -106,13 +108,25 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
       KvCommandOrBuilder command, ToLongFunction<ByteString> currentSize) {
     for (Map.Entry<ByteString, Long> quota : quotas.entrySet()) {
       ByteString prefix = quota.getKey();
-      long growth = new PrefixGrowth(prefix, currentSize).of(command);
+      long growth = SpaceCost.ofPuts(command, put -> growth(prefix, put, currentSize));
+      if (growth <= 0) {
+        continue;
+      }
       long used = sizes.bytes(prefix);
-      if (growth > 0 && growth > quota.getValue() - used) {
+      if (growth > quota.getValue() - used) {
         return Optional.of(new Excess(prefix, growth, used, quota.getValue()));
       }
     }
     return Optional.empty();
+  }
+
+  /** @param currentSize returns the size of a key with its value, or a lower bound */
+  private static long growth(
+      ByteString prefix, PutRequest put, ToLongFunction<ByteString> currentSize) {
+    ByteString key = put.getKey();
+    return put.getIgnoreValue() || !key.startsWith(prefix)
+        ? 0
+        : (long) key.size() + put.getValue().size() - currentSize.applyAsLong(key);
   }
 
   private void report(Excess excess) {

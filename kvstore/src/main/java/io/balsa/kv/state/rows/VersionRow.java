@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *                                                 0 inline, 1 in history only
  * </pre>
  *
- * <p>The history contains every value once, in rows that are never rewritten. RocksDB's compaction, however, rewrites
+ * <p>The history contains every value once, in rows that are rarely rewritten. RocksDB's compaction, however, rewrites
  * version rows repeatedly. A version row therefore contains a copy of the value only if the value is so small that the
  * copy costs less than a lookup in the history.
  *
