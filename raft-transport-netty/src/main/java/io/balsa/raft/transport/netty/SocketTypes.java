@@ -2,6 +2,8 @@ package io.balsa.raft.transport.netty;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -42,6 +44,9 @@ enum SocketTypes {
   private static final WriteBufferWaterMark WATER_MARK =
       new WriteBufferWaterMark(512 << 10, 1 << 20);
 
+  /** With a heap of up to 512 MB, the default allocator of Netty 4.2 doesn't reuse buffers of more than 16 KB. */
+  private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
+
   static SocketTypes best() {
     return Epoll.isAvailable() ? EPOLL : NIO;
   }
@@ -64,6 +69,7 @@ enum SocketTypes {
         new Bootstrap()
             .group(loop)
             .disableResolver()
+            .option(ChannelOption.ALLOCATOR, ALLOCATOR)
             .option(ChannelOption.TCP_NODELAY, true)
             .option(ChannelOption.SO_KEEPALIVE, true)
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK);
@@ -86,6 +92,7 @@ enum SocketTypes {
             .group(loops)
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, ACCEPT_BACKLOG)
+            .childOption(ChannelOption.ALLOCATOR, ALLOCATOR)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true);
     if (reusePort) {
