@@ -27,8 +27,9 @@ import java.util.function.Supplier;
 /**
  * One replica of one Raft group. Thread-safe. Methods don't block unless documented otherwise.
  *
- * <p>Futures complete on the apply thread, so a continuation delays the node's next commands. Keep it short, or run it on an
- * executor of your own, for example with {@code thenAcceptAsync(callback, executor)}. On the node's threads,
+ * <p>Futures of commands and queries complete on the apply thread, unless they fail at once. A continuation therefore delays
+ * the node's next commands. Keep it short, or run it on an executor of your own, for example with
+ * {@code thenAcceptAsync(callback, executor)}. On the node's threads,
  * {@code join} and {@code get} throw an {@link IllegalStateException}. If a continuation waits in another way, the
  * node logs a warning with its stack within a second.
  *

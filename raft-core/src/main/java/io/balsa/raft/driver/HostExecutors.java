@@ -3,6 +3,8 @@ package io.balsa.raft.driver;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -27,9 +29,9 @@ final class HostExecutors {
   private static final Duration IDLE_TIME = Duration.ofSeconds(10);
   private static final Duration STOP_PATIENCE = Duration.ofSeconds(30);
 
-  private final ThreadPoolExecutor readers = pool(READERS, "balsa-read-", false);
-  private final ThreadPoolExecutor snapshots = pool(SNAPSHOT_THREADS, "balsa-snapshot-", false);
-  private final ThreadPoolExecutor listeners = pool(LISTENER_THREADS, "balsa-listener-", true);
+  private final ThreadPoolExecutor readers = pool(READERS, "balsa-read-");
+  private final ThreadPoolExecutor snapshots = pool(SNAPSHOT_THREADS, "balsa-snapshot-");
+  private final ThreadPoolExecutor listeners = listenerPool();
 
   Executor readers() {
     return readers;
@@ -57,14 +59,7 @@ final class HostExecutors {
         && snapshots.awaitTermination(STOP_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private static ThreadPoolExecutor pool(int threads, String name, boolean daemon) {
-    AtomicInteger count = new AtomicInteger();
-    ThreadFactory factory =
-        task -> {
-          Thread thread = new Thread(task, name + count.incrementAndGet());
-          thread.setDaemon(daemon);
-          return thread;
-        };
+  private static ThreadPoolExecutor pool(int threads, String name) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,
@@ -72,8 +67,49 @@ final class HostExecutors {
             IDLE_TIME.toMillis(),
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
-            factory);
+            threadsNamed(name, false));
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  /** Unlike a plain pool, starts a thread only if none is idle. Tasks are queued once all threads are busy. */
+  private static ThreadPoolExecutor listenerPool() {
+    HandOffQueue queue = new HandOffQueue();
+    return new ThreadPoolExecutor(
+        0,
+        LISTENER_THREADS,
+        IDLE_TIME.toMillis(),
+        TimeUnit.MILLISECONDS,
+        queue,
+        threadsNamed("balsa-listener-", true),
+        (task, pool) -> {
+          if (pool.isShutdown()) {
+            throw new RejectedExecutionException("the host has stopped");
+          }
+          queue.enqueue(task);
+        });
+  }
+
+  /** Accepts an offer only if a thread waits for it, so that the pool otherwise tries to start a thread. */
+  private static final class HandOffQueue extends LinkedTransferQueue<Runnable> {
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public boolean offer(Runnable task) {
+      return tryTransfer(task);
+    }
+
+    void enqueue(Runnable task) {
+      boolean unused = super.offer(task); // The queue is unbounded.
+    }
+  }
+
+  private static ThreadFactory threadsNamed(String name, boolean daemon) {
+    AtomicInteger count = new AtomicInteger();
+    return task -> {
+      Thread thread = new Thread(task, name + count.incrementAndGet());
+      thread.setDaemon(daemon);
+      return thread;
+    };
   }
 }
