@@ -10,7 +10,6 @@ import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.NodeStoppedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -194,7 +193,7 @@ public final class Compactor {
             .read(resumeAt, scanTarget, batchRows + 1)
             .orElseGet(() -> readLinks(rows, resumeAt, scanTarget, batchRows + 1));
     List<EventLink> batch = links.subList(0, Math.min(links.size(), batchRows));
-    removeIndexRows(batch, rows);
+    removeIndexRows(batch);
     batch.forEach(this::collectRemovable);
     resumeAt = links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
     isFinished = false;
@@ -227,7 +226,8 @@ public final class Compactor {
     try (StoreCursor cursor = rows.uncachedCursor(span.fromKey(), span.toKey())) {
       while (links.size() < countMax && cursor.next()) {
         EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
-        links.add(EventLink.of(Tables.logPosition(cursor.key()), header));
+        EventRow event = header.isIndexed() ? EventRow.decode(cursor.value()) : header;
+        links.add(EventLink.of(Tables.logPosition(cursor.key()), event));
       }
     }
     return links;
@@ -242,24 +242,17 @@ public final class Compactor {
     }
   }
 
-  private void removeIndexRows(List<EventLink> events, OrderedReader rows) {
+  private void removeIndexRows(List<EventLink> events) {
     StoreWrites writes = new StoreWrites();
     for (EventLink event : events) {
-      if (event.isIndexed() && event.position().revision() < scanTarget) {
-        writes.delete(indexRow(event.position(), rows));
+      HistoryPosition at = event.position();
+      if (event.indexedKey() != null && at.revision() < scanTarget) {
+        writes.delete(Tables.index(event.indexedKey(), at.revision(), at.sub()));
       }
     }
     if (!writes.isEmpty()) {
       store.write(writes);
     }
-  }
-
-  private static byte[] indexRow(HistoryPosition event, OrderedReader rows) {
-    byte[] row = rows.uncachedGet(Tables.log(event.revision(), event.sub()));
-    if (row == null) {
-      throw new InvariantViolation("the event at " + event + " was removed before its index row");
-    }
-    return Tables.index(EventRow.decode(row).key(), event.revision(), event.sub());
   }
 
   /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */

@@ -1,5 +1,6 @@
 package io.balsa.kv.state.history;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.balsa.kv.state.rows.HistoryPosition;
@@ -9,18 +10,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The links of consecutive events, in three to five bytes each. Not thread-safe.
+ * The links of consecutive events, in three to five bytes each without their keys. Not thread-safe.
  *
  * <pre>
- * +-----------+-------------------------------+-------+--------------------------+----------
- * | flags (1) | revisions since the last link | [sub] | [revisions since `prev`] | [its sub]
- * +-----------+-------------------------------+-------+--------------------------+----------
+ * +-----------+-------------------------------+-------+--------------------------+-----------+--------------
+ * | flags (1) | revisions since the last link | [sub] | [revisions since `prev`] | [its sub] | [size, key]
+ * +-----------+-------------------------------+-------+--------------------------+-----------+--------------
  *               numbers as varints; the flags tell which of the optional ones aren't 0 or missing
  * </pre>
  */
 final class EventLinkChunk {
-  static final int BYTES = 4 << 10;
-  private static final int LINK_BYTES_MAX = 1 + 4 * 10;
+  private static final int BYTES = 4 << 10;
+  private static final int LINK_BYTES_MAX = 1 + 5 * 10;
 
   private static final int IS_DELETE = 1;
   private static final int IS_INDEXED = 2;
@@ -28,12 +29,28 @@ final class EventLinkChunk {
   private static final int HAS_PREV = 8;
   private static final int HAS_PREV_SUB = 16;
 
-  private final byte[] encoded = new byte[BYTES];
-  private final CodedOutputStream out = CodedOutputStream.newInstance(encoded);
+  private final byte[] encoded;
+  private final CodedOutputStream out;
   private HistoryPosition last = HistoryPosition.NONE;
 
-  boolean isFull() {
-    return out.spaceLeft() < LINK_BYTES_MAX;
+  /** Creates a chunk with its first link. */
+  EventLinkChunk(EventLink first) {
+    this.encoded = new byte[Math.max(BYTES, bytesMaxOf(first))];
+    this.out = CodedOutputStream.newInstance(encoded);
+    add(first);
+  }
+
+  private static int bytesMaxOf(EventLink link) {
+    ByteString key = link.indexedKey();
+    return LINK_BYTES_MAX + (key == null ? 0 : key.size());
+  }
+
+  boolean hasRoomFor(EventLink link) {
+    return out.spaceLeft() >= bytesMaxOf(link);
+  }
+
+  int memoryBytes() {
+    return encoded.length;
   }
 
   /** The position of the last link. */
@@ -41,7 +58,7 @@ final class EventLinkChunk {
     return last;
   }
 
-  /** Adds a link, which must come after all others. The chunk must not be full. */
+  /** Adds a link, which must come after all others. The chunk must have room for it. */
   void add(EventLink link) {
     HistoryPosition position = link.position();
     HistoryPosition prev = link.prev();
@@ -57,6 +74,9 @@ final class EventLinkChunk {
       if (prev.sub() != 0) {
         out.writeUInt32NoTag(prev.sub());
       }
+      if (link.indexedKey() != null) {
+        out.writeBytesNoTag(link.indexedKey());
+      }
     } catch (IOException e) {
       throw new UncheckedIOException("the chunk is full", e);
     }
@@ -65,7 +85,7 @@ final class EventLinkChunk {
 
   private static int flagsOf(EventLink link) {
     return (link.isDelete() ? IS_DELETE : 0)
-        | (link.isIndexed() ? IS_INDEXED : 0)
+        | (link.indexedKey() != null ? IS_INDEXED : 0)
         | (link.position().sub() != 0 ? HAS_SUB : 0)
         | (link.prev().isNone() ? 0 : HAS_PREV)
         | (link.prev().sub() != 0 ? HAS_PREV_SUB : 0);
@@ -87,7 +107,7 @@ final class EventLinkChunk {
                 new HistoryPosition(revision, sub),
                 new HistoryPosition(prevRevision, prevSub),
                 (flags & IS_DELETE) != 0,
-                (flags & IS_INDEXED) != 0));
+                (flags & IS_INDEXED) != 0 ? in.readBytes() : null));
       }
     } catch (IOException e) {
       throw new UncheckedIOException("the chunk ends within a link", e);

@@ -12,21 +12,25 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The links of the latest events, so that a compaction needn't read the events with their values from the store.
  * Thread-safe: the apply thread adds events before it publishes them.
  */
 public final class RecentEvents {
-  /** With the default heap, this is enough for about three million updates. */
+  /** With the default heap, this is enough for about two million updates. */
   private static final int HEAP_FRACTION = 32;
 
-  private final long chunksMax;
+  private final long bytesMax;
 
   /** The full chunks by the position of their last link. */
   private final NavigableMap<HistoryPosition, EventLinkChunk> full = new TreeMap<>();
 
-  private EventLinkChunk newest = new EventLinkChunk();
+  private @Nullable EventLinkChunk newest;
+
+  /** The size of all chunks. */
+  private long bytes;
 
   /** The chunks contain all events after this position that cause a removal. */
   private HistoryPosition completeAfter = HistoryPosition.NONE;
@@ -36,7 +40,7 @@ public final class RecentEvents {
   }
 
   RecentEvents(long bytesMax) {
-    this.chunksMax = bytesMax / EventLinkChunk.BYTES;
+    this.bytesMax = bytesMax;
   }
 
   /** Releases memory by forgetting events before this revision. */
@@ -47,13 +51,16 @@ public final class RecentEvents {
   }
 
   private void discardOldestChunk() {
-    completeAfter = full.pollFirstEntry().getKey();
+    EventLinkChunk oldest = full.pollFirstEntry().getValue();
+    completeAfter = oldest.last();
+    bytes -= oldest.memoryBytes();
   }
 
   /** Forgets all events, because the store now ends at this revision. */
   public synchronized void restartAfter(long revision) {
     full.clear();
-    newest = new EventLinkChunk();
+    newest = null;
+    bytes = 0;
     completeAfter = new HistoryPosition(revision, Integer.MAX_VALUE);
   }
 
@@ -63,7 +70,7 @@ public final class RecentEvents {
     for (Map.Entry<byte[], byte[]> row :
         batch.between(log.fromKey(), log.toKey(), Direction.UP).entrySet()) {
       EventLink link =
-          EventLink.of(Tables.logPosition(row.getKey()), EventRow.decodeHeader(row.getValue()));
+          EventLink.of(Tables.logPosition(row.getKey()), EventRow.decode(row.getValue()));
       if (link.causesRemoval()) {
         add(link);
       }
@@ -71,13 +78,17 @@ public final class RecentEvents {
   }
 
   private void add(EventLink link) {
-    newest.add(link);
-    if (newest.isFull()) {
+    if (newest != null && newest.hasRoomFor(link)) {
+      newest.add(link);
+      return;
+    }
+    if (newest != null) {
       full.put(newest.last(), newest);
-      newest = new EventLinkChunk();
-      if (full.size() >= chunksMax) {
-        discardOldestChunk();
-      }
+    }
+    newest = new EventLinkChunk(link);
+    bytes += newest.memoryBytes();
+    while (bytes > bytesMax && !full.isEmpty()) {
+      discardOldestChunk();
     }
   }
 
@@ -92,7 +103,9 @@ public final class RecentEvents {
     }
     List<EventLink> links = new ArrayList<>();
     List<EventLinkChunk> chunks = new ArrayList<>(full.tailMap(from, true).values());
-    chunks.add(newest);
+    if (newest != null) {
+      chunks.add(newest);
+    }
     for (EventLinkChunk chunk : chunks) {
       for (EventLink link : chunk.links()) {
         if (link.position().revision() > throughRevision || links.size() == countMax) {

@@ -46,6 +46,7 @@ final class RecentEventsTest {
   @Test
   void eventsKeepTheirLinksAndCanBeReadFromEachPosition() {
     SplittableRandom random = new SplittableRandom(1);
+    RecentEvents events = new RecentEvents(1 << 20);
     events.restartAfter(1);
     StoreWrites batch = new StoreWrites();
     List<EventLink> expected = new ArrayList<>();
@@ -60,7 +61,9 @@ final class RecentEventsTest {
               at.revision() - random.nextLong(1L << random.nextInt(50)), random.nextInt(3));
       EventRow event =
           random.nextInt(5) == 0
-              ? EventRow.delete(KEY, random.nextBoolean() ? prev : HistoryPosition.NONE)
+              ? EventRow.delete(
+                  ByteString.copyFrom(new byte[1 + random.nextInt(1 << random.nextInt(14))]),
+                  random.nextBoolean() ? prev : HistoryPosition.NONE)
               : put(prev, 2 + random.nextInt(16));
       batch.put(Tables.log(at.revision(), at.sub()), event.encode());
       expected.add(EventLink.of(at, event));
