@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.range.RangeCache.Segment;
+import io.balsa.kv.state.range.RemainingCounts.Checkpoints;
+import io.balsa.kv.state.range.RemainingCounts.ListId;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import java.util.Arrays;
@@ -35,6 +37,12 @@ final class CachedRangeReader {
   private long count;
   private long cachedSegments;
 
+  private @Nullable Checkpoints earlierCounts;
+  private final Checkpoints newCounts = new Checkpoints();
+
+  /** The number of keys that weren't counted, because {@link #earlierCounts} contains it; otherwise -1. */
+  private long remaining = -1;
+
   /** The first row of the segment that is being read; null before the first segment boundary. */
   private byte @Nullable [] segmentStart;
 
@@ -64,12 +72,30 @@ final class CachedRangeReader {
   /** Reads the selected keys, counts the remaining ones, and returns the number of all keys in the range. */
   long readAndCount(ByteString key, ByteString end) {
     Span span = Tables.latest(key, end);
+    ListId list = new ListId(selection.revision(), end);
+    earlierCounts = cache.remainingCounts().get(list);
     byte[] at = span.fromKey();
-    while (Arrays.compareUnsigned(at, span.toKey()) < 0) {
+    while (Arrays.compareUnsigned(at, span.toKey()) < 0 && !countsRestFrom(at)) {
       at = advance(at, end, span.toKey(), false);
     }
     addToCache();
+    if (remaining >= 0) {
+      return count + remaining;
+    }
+    if (selection.keysMax() > 0) { // Otherwise, no further pages follow.
+      cache.remainingCounts().add(list, newCounts, count);
+    }
     return count;
+  }
+
+  /** Returns whether the response is complete, because an earlier page has counted the keys from this row on. */
+  private boolean countsRestFrom(byte[] row) {
+    if (!isFull()) {
+      return false;
+    }
+    newCounts.offer(row, count);
+    remaining = earlierCounts == null ? -1 : earlierCounts.remainingFrom(row);
+    return remaining >= 0;
   }
 
   /** Reads the selected keys. Returns the first key after them, or null if there is none in the range. */
@@ -153,7 +179,7 @@ final class CachedRangeReader {
         byte[] row = keys.row();
         if (cache.isSegmentStart(row)) {
           endSegment(row);
-          if ((isPage && isFull()) || findUsable(row, toRow) != null) {
+          if ((isPage ? isFull() : countsRestFrom(row)) || findUsable(row, toRow) != null) {
             return row;
           }
           startSegment(row);

@@ -1,11 +1,13 @@
 package io.balsa.kv.state.range;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreWrites;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -39,12 +41,16 @@ public final class RangeCache {
   /** The heap size of a segment without its keys and values. */
   private static final int OVERHEAD_BYTES = 250;
 
+  private static final byte[] AFTER_ALL_ROWS = Tables.allLatest().toKey();
+
   private final long bytesMax;
   private final int leadingZeros;
 
   /** The segments by their first row. They never overlap. */
   private final ConcurrentNavigableMap<byte[], Segment> segments =
       new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+
+  private final RemainingCounts remainingCounts = new RemainingCounts();
 
   // The following fields are guarded by `this`.
   private long bytes;
@@ -102,6 +108,10 @@ public final class RangeCache {
     this.forgottenRevision = revision;
   }
 
+  RemainingCounts remainingCounts() {
+    return remainingCounts;
+  }
+
   /** Whether a segment starts at this row. Depends only on the row's key, so that all reads use the same boundaries. */
   boolean isSegmentStart(byte[] row) {
     // The finalizer of MurmurHash3. Without it, the segments of numbered keys have very different
@@ -137,16 +147,19 @@ public final class RangeCache {
    */
   public synchronized void onWritten(
       SortedMap<byte[], byte[]> writes, long revisionBefore, long revision) {
+    byte[] gapEnd = new byte[0]; // The rows from the previous write up to this one aren't cached.
     for (Map.Entry<byte[], byte[]> write : writes.entrySet()) {
       byte[] row = write.getKey();
       recordWrite(row, revision);
       boolean deleted = StoreWrites.isDeletion(write.getValue());
-      Map.Entry<byte[], Segment> touched = segments.floorEntry(row);
-      if (touched != null && touched.getValue().covers(row)) {
-        Segment segment = touched.getValue();
-        remove(segment);
-        if (!deleted && VersionRow.decode(write.getValue()).create() <= revisionBefore) {
-          put(segment.withoutValues());
+      if (Arrays.compareUnsigned(row, gapEnd) >= 0) {
+        Map.Entry<byte[], Segment> touched = segments.floorEntry(row);
+        if (touched != null && touched.getValue().covers(row)) {
+          invalidate(
+              touched.getValue(),
+              !deleted && VersionRow.decodeHeader(write.getValue()).create() <= revisionBefore);
+        } else {
+          gapEnd = Objects.requireNonNullElse(segments.higherKey(row), AFTER_ALL_ROWS);
         }
       }
       if (deleted && isSegmentStart(row)) {
@@ -156,6 +169,15 @@ public final class RangeCache {
           remove(before.getValue());
         }
       }
+    }
+  }
+
+  /** @param isUpdate whether the written key existed before and still exists, so that the number of keys remains valid */
+  private void invalidate(Segment segment, boolean isUpdate) {
+    if (!isUpdate) {
+      remove(segment);
+    } else if (segment.encoded() != null) {
+      put(segment.withoutValues());
     }
   }
 

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.state.CountingReader;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreSnapshot;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -64,6 +66,32 @@ final class CachedRangeReaderTest {
       rows += rowsReadFor(page(String.format("k%05d", from), 500).setRevision(listed));
     }
     assertThat(rows).isLessThan(KEYS / 2);
+  }
+
+  /** Each page contains the number of remaining keys, and every new key makes a cached segment unusable. */
+  @Test
+  void pagesOfBusyRangeDoNotCountTheRemainingKeysAgain() throws IOException {
+    for (int i = 0; i < KEYS; i++) {
+      kv.put(String.format("k%05d", i), "v");
+    }
+    long listed = kv.revision();
+    RangeCache withoutSegments = new RangeCache(0, 16, listed);
+    kv.delete("k02999");
+    int rows = 0;
+    for (int from = 0; from < KEYS; from += 100) {
+      RangeRequest request = page(String.format("k%05d", from), 100).setRevision(listed).build();
+      try (StoreSnapshot snapshot = kv.store.snapshot()) {
+        CountingReader counted = new CountingReader(snapshot);
+        EncodedRange encoded =
+            new RangeQuery(request)
+                .evaluateEncoded(reader(counted), withoutSegments, ResultMemory.UNLIMITED);
+        RangeResponse response = RangeResponse.parseFrom(ByteString.copyFrom(encoded.parts()));
+        assertThat(response.getCount()).isEqualTo(KEYS - from);
+        assertThat(response.getKvsCount()).isEqualTo(100);
+        rows += counted.steps;
+      }
+    }
+    assertThat(rows).isLessThan(5 * KEYS);
   }
 
   @Test
