@@ -332,16 +332,18 @@ public final class KvService extends KVGrpc.KVImplBase {
   private static <T> void forward(
       CompletableFuture<T> inMemory, CompletableFuture<T> response, Runnable onDisk) {
     var unused =
-        inMemory.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                response.complete(value);
-              } else if (failure instanceof DiskReadException) {
-                onDisk.run();
-              } else {
-                response.completeExceptionally(failure);
-              }
-            });
+        inMemory
+            .handle( // Unlike whenComplete, doesn't wrap the failure, which takes a stack trace.
+                (value, failure) -> {
+                  if (failure == null) {
+                    response.complete(value);
+                  } else if (failure instanceof DiskReadException) {
+                    onDisk.run();
+                  } else {
+                    response.completeExceptionally(failure);
+                  }
+                  return null;
+                });
   }
 
   private TxnResponse withHeader(TxnResponse response) {

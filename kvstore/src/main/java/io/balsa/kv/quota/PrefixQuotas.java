@@ -98,7 +98,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
 
   private static long currentSize(MvccReader reader, ByteString key) {
     VersionRow version = reader.latest(key);
-    return PrefixSizes.sizeOf(version == null ? null : version.toKeyValue(key, reader.rows()));
+    return PrefixSizes.sizeOf(version == null ? null : reader.keyValue(key, version));
   }
 
   /** A command's growth that doesn't fit into the quota of a prefix. All sizes are bytes. */

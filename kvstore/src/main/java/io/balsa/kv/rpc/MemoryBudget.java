@@ -67,11 +67,6 @@ public final class MemoryBudget {
     return used;
   }
 
-  /** The free bytes, which a cache may use until they are reserved. 0 for {@link #UNLIMITED}. */
-  public long lendableBytes() {
-    return this == UNLIMITED ? 0 : Math.max(0, bytesMax - used());
-  }
-
   /** Records the final size of a large reservation, as an estimate for the next ones. */
   void recordSize(long bytes) {
     if (!isSmall(bytes) && bytes != recentSize) {

@@ -338,7 +338,7 @@ final class CommandBatch {
   }
 
   private Message applyKeyCommand(KvCommand command) {
-    MvccReader before = new MvccReader(rows, revision, compacted, rows.versionCache());
+    MvccReader before = MvccReader.applying(rows, revision, compacted);
     MvccWriter writer = writer();
     TxnWriter ops = new TxnWriter(writer, this::countKeys, responseMemory);
     Message response =

@@ -29,9 +29,6 @@ final class ImportedRows implements WritableRows, AutoCloseable {
   private final int batchBytes;
   private final ExecutorService writers = Executors.newFixedThreadPool(2);
 
-  /** Disabled, because a lookup in the current batch is as fast. */
-  private final VersionCache versionCache = VersionCache.disabled();
-
   private final CRC32C crc = new CRC32C();
 
   private BulkWrites batch;
@@ -97,9 +94,10 @@ final class ImportedRows implements WritableRows, AutoCloseable {
     throw new UnsupportedOperationException("an import reads single rows only");
   }
 
+  /** Disabled, because a lookup in the current batch is as fast. */
   @Override
   public VersionCache versionCache() {
-    return versionCache;
+    return VersionCache.DISABLED;
   }
 
   /** The checksum of all rows so far. It is the same for every import of the same data. */

@@ -11,6 +11,7 @@ import io.balsa.kv.state.store.RocksSettings;
  *     {@link KvStateMachine#compactStep} must be called instead
  * @param memtableBytes the size of RocksDB's memtables. After a crash, up to this amount of data is replayed from the
  *     Raft log
+ * @param valueCacheBytes the size of the off-heap cache for the values that clients or watchers need
  * @param rangeCacheBytes the size of the heap cache for range responses
  * @param segmentKeys the average number of keys in a segment of the range cache, a power of two
  */
@@ -19,6 +20,7 @@ public record KvStateConfig(
     CompactionConfig compaction,
     long memtableBytes,
     long blockCacheBytes,
+    long valueCacheBytes,
     long rangeCacheBytes,
     int segmentKeys) {
   private static final int HEAP_FRACTION = 8;
@@ -30,7 +32,7 @@ public record KvStateConfig(
   /** The memory of RocksDB shrinks with the heap, so that a member with a small heap fits into a small container. */
   public static final KvStateConfig DEFAULT = forHeap(Runtime.getRuntime().maxMemory());
 
-  /** Creates a configuration whose range cache may use an eighth of the heap. */
+  /** Creates a configuration whose caches for values and ranges grow with the maximum heap size. */
   public KvStateConfig(
       boolean backgroundCompaction,
       CompactionConfig compaction,
@@ -41,6 +43,7 @@ public record KvStateConfig(
         compaction,
         memtableBytes,
         blockCacheBytes,
+        valueCacheBytes(Runtime.getRuntime().maxMemory()),
         Runtime.getRuntime().maxMemory() / HEAP_FRACTION,
         SEGMENT_KEYS);
   }
@@ -50,10 +53,15 @@ public record KvStateConfig(
       throw new IllegalArgumentException(
           "memtableBytes and blockCacheBytes must be at least 64 KiB each");
     }
-    if (rangeCacheBytes < 0 || Integer.bitCount(segmentKeys) != 1) {
+    if (valueCacheBytes < 0 || rangeCacheBytes < 0 || Integer.bitCount(segmentKeys) != 1) {
       throw new IllegalArgumentException(
-          "rangeCacheBytes must not be negative and segmentKeys must be a power of two");
+          "the sizes of caches must not be negative, and segmentKeys must be a power of two");
     }
+  }
+
+  /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */
+  private static long valueCacheBytes(long heapBytes) {
+    return Math.max(1 << 20, (heapBytes - (32 << 20)) / 5);
   }
 
   static KvStateConfig forHeap(long heapBytes) {
@@ -66,7 +74,13 @@ public record KvStateConfig(
 
   public KvStateConfig withoutBackgroundCompaction() {
     return new KvStateConfig(
-        false, compaction, memtableBytes, blockCacheBytes, rangeCacheBytes, segmentKeys);
+        false,
+        compaction,
+        memtableBytes,
+        blockCacheBytes,
+        valueCacheBytes,
+        rangeCacheBytes,
+        segmentKeys);
   }
 
   public KvStateConfig withCompaction(CompactionConfig newCompaction) {
@@ -75,13 +89,20 @@ public record KvStateConfig(
         newCompaction,
         memtableBytes,
         blockCacheBytes,
+        valueCacheBytes,
         rangeCacheBytes,
         segmentKeys);
   }
 
   public KvStateConfig withRangeCache(long bytes, int keysPerSegment) {
     return new KvStateConfig(
-        backgroundCompaction, compaction, memtableBytes, blockCacheBytes, bytes, keysPerSegment);
+        backgroundCompaction,
+        compaction,
+        memtableBytes,
+        blockCacheBytes,
+        valueCacheBytes,
+        bytes,
+        keysPerSegment);
   }
 
   RocksSettings storeSettings() {

@@ -78,7 +78,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private final StateHashTrail stateHashes = new StateHashTrail();
 
   /** Replaced by the apply thread when a snapshot is restored or a write has failed. */
-  private VersionCache versionCache = new VersionCache();
+  private VersionCache versionCache;
 
   private final KvStateConfig config;
 
@@ -145,12 +145,17 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       alarms = AlarmTable.all(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
+      versionCache = new VersionCache(config.valueCacheBytes());
       recentEvents.restartAfter(state.revision());
-      publisher.publish(snapshot, state, AuthTable.load(snapshot), rangeCache);
+      publish(snapshot, state, AuthTable.load(snapshot));
     } catch (RuntimeException e) {
       snapshot.close();
       throw e;
     }
+  }
+
+  private void publish(StoreSnapshot snapshot, AppliedStateRow state, AuthState auth) {
+    publisher.publish(new PublishedState(snapshot, state, auth, versionCache, rangeCache));
   }
 
   /** Adds a listener for all commands applied from now on. Listeners are notified in the order of their addition. */
@@ -353,7 +358,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     do {
       List<Entry> next = remaining;
       CommandBatch batch = publisher.read(now -> applyBatch(now, next, through, memory));
-      publisher.publish(store.snapshot(), batch.newState(), batch.auth(), rangeCache);
+      publish(store.snapshot(), batch.newState(), batch.auth());
       stateHashes.add(batch.stateHashes());
       Failpoints.at(KvFailpoint.STATE_AFTER_PUBLISH);
       notifyListeners(batch);
@@ -378,7 +383,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     try {
       store.write(writes);
     } catch (StorageException.Retryable e) {
-      versionCache = new VersionCache(); // It already contains the versions of this batch.
+      // The cache already contains the versions of this batch.
+      versionCache = new VersionCache(config.valueCacheBytes());
       throw e;
     }
     Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);
@@ -432,7 +438,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
         () -> {
           store.restore(snapshot, rows -> validate(rows, meta));
           publishStored();
-          versionCache = new VersionCache();
         });
     listeners.onRestored();
     wakeCompaction();

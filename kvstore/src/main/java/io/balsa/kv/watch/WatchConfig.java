@@ -13,8 +13,6 @@ import java.time.Duration;
  *     fit into the buffer receive them from the history later
  * @param liveQueueBytesMax the maximum size of the live events that are queued for the hub; if it is exceeded, the hub
  *     reads the events from the history
- * @param previousValueBytesMax the memory for values of recently changed keys, which are the {@code prev_kv} of the next
- *     changes. They also borrow the memory for watches while it is free
  * @param progressInterval the interval of progress notifications for idle watchers that requested them
  */
 public record WatchConfig(
@@ -23,20 +21,12 @@ public record WatchConfig(
     long fragmentBytes,
     long streamBufferBytesMax,
     long liveQueueBytesMax,
-    long previousValueBytesMax,
     Duration progressInterval) {
   private static final long KIB = 1024;
   private static final long MIB = 1024 * KIB;
 
   public static final WatchConfig DEFAULT =
-      new WatchConfig(
-          2000,
-          MIB,
-          2 * MIB,
-          MIB,
-          32 * MIB,
-          Runtime.getRuntime().maxMemory() / 32,
-          Duration.ofMinutes(10));
+      new WatchConfig(2000, MIB, 2 * MIB, MIB, 32 * MIB, Duration.ofMinutes(10));
 
   public WatchConfig {
     positive(historyRevisionsMax, "historyRevisionsMax");
@@ -44,7 +34,6 @@ public record WatchConfig(
     positive(fragmentBytes, "fragmentBytes");
     positive(streamBufferBytesMax, "streamBufferBytesMax");
     positive(liveQueueBytesMax, "liveQueueBytesMax");
-    positive(previousValueBytesMax, "previousValueBytesMax");
     positive(progressInterval.toNanos(), "progressInterval");
   }
 
@@ -62,7 +51,6 @@ public record WatchConfig(
         maxRequestBytes + 512 * KIB,
         streamBufferBytesMax,
         liveQueueBytesMax,
-        previousValueBytesMax,
         progressInterval);
   }
 
@@ -73,7 +61,6 @@ public record WatchConfig(
         fragmentBytes,
         streamBufferBytesMax,
         liveQueueBytesMax,
-        previousValueBytesMax,
         interval);
   }
 }

@@ -4,15 +4,16 @@ import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
-import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
@@ -87,21 +88,12 @@ final class WatchDispatcher {
   /** The watchers of the current event. */
   private final List<Watcher> matches = new ArrayList<>();
 
-  private final PreviousValues previousValues;
-
   private long position;
 
-  /** @param watches the memory for watchers. Previous values may use its free part */
-  WatchDispatcher(
-      EventSource source,
-      WatchConfig config,
-      LongFunction<ResponseHeader> headers,
-      MemoryBudget watches) {
+  WatchDispatcher(EventSource source, WatchConfig config, LongFunction<ResponseHeader> headers) {
     this.source = source;
     this.config = config;
     this.headers = headers;
-    this.previousValues =
-        new PreviousValues(source, () -> config.previousValueBytesMax() + watches.lendableBytes());
     this.position = source.currentRevision();
   }
 
@@ -186,7 +178,6 @@ final class WatchDispatcher {
     long id = request.getWatchId() != 0 ? request.getWatchId() : stream.nextId();
     Watcher watcher = new Watcher(stream, id, range, request);
     stream.watchers.put(id, watcher);
-    previousValues.trim();
     watcherCount.incrementAndGet();
     stream.send(watcher.response().setHeader(headers.apply(current)).setCreated(true).build());
     skipToCurrentRevision();
@@ -343,9 +334,6 @@ final class WatchDispatcher {
 
   /** Dispatches revisions until a response is full. Returns the index of the first revision that wasn't dispatched. */
   private int dispatchChunk(List<RevisionEvents> revisions, int from) {
-    if (!index.needsPrevKv()) {
-      previousValues.clear();
-    }
     long firstRevision = revisions.get(from).revision();
     long bytes = 0;
     int to = from;
@@ -356,7 +344,6 @@ final class WatchDispatcher {
       bytes += addPending(revisions.get(to));
       to++;
     }
-    previousValues.trim();
     position = firstRevision + (to - from) - 1;
     deliverPending(firstRevision);
     return to;
@@ -368,7 +355,7 @@ final class WatchDispatcher {
     for (int i = 0; i < revision.events().size(); i++) {
       Event event = revision.events().get(i);
       boolean needsPrevKv = findWatchers(event, revision.revision());
-      Event full = needsPrevKv ? previousValues.complete(event, revision.omittedPrevKv(i)) : event;
+      Event full = needsPrevKv ? withPrevKv(revision, i) : event;
       bytes += full.getPrevKv().getValue().size() - event.getPrevKv().getValue().size();
       SharedEvent shared = new SharedEvent(full);
       for (Watcher watcher : matches) {
@@ -380,6 +367,17 @@ final class WatchDispatcher {
       matches.clear();
     }
     return bytes;
+  }
+
+  /** Returns an event with its {@code prev_kv}, unless that version is no longer available because of a compaction. */
+  private Event withPrevKv(RevisionEvents revision, int index) {
+    Event event = revision.events().get(index);
+    if (!event.hasPrevKv() && event.getType() == Event.EventType.PUT) {
+      source.keepValue(event.getKv(), index);
+    }
+    HistoryPosition omitted = revision.omittedPrevKv(index);
+    KeyValue previous = omitted.isNone() ? null : source.readVersion(omitted);
+    return previous == null ? event : event.toBuilder().setPrevKv(previous).build();
   }
 
   /** Fills {@link #matches} with the watchers of an event. Returns whether one of them requests {@code prev_kv}. */

@@ -66,7 +66,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.config = config;
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax());
-    this.core = new WatchDispatcher(source, config, headers, memory.watches());
+    this.core = new WatchDispatcher(source, config, headers);
     this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
     this.thread = new Thread(this::run, "watch-hub");
     thread.setDaemon(true);

@@ -24,7 +24,7 @@ final class RefusedCommandTest {
   void rollBackRevertsOnlyTheCurrentCommand() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache());
+      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(1 << 20));
       new MvccWriter(rows, 1, -1, 1 << 20).put(bytes("a"), bytes("kept"), 0);
       rows.commit(new CRC32C());
 
@@ -44,7 +44,7 @@ final class RefusedCommandTest {
   void ignoreValueNeedsAnExistingKey() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache());
+      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(1 << 20));
       MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20);
       assertThatThrownBy(
               () ->

@@ -27,7 +27,7 @@ final class FakeHistory implements EventSource {
   private final Map<String, KeyValue> latest = new TreeMap<>();
   private long compacted = -1;
   private int reads;
-  private int versionReads;
+  private final List<Long> keptRevisions = new ArrayList<>();
   private @Nullable RuntimeException readFailure;
 
   /** Writes one revision: a put for each value and a delete for each empty one. Deletes of missing keys have no effect. */
@@ -153,13 +153,17 @@ final class FakeHistory implements EventSource {
   }
 
   /** Like the real history before it has removed the compacted versions. */
-  synchronized int versionReads() {
-    return versionReads;
+  synchronized List<Long> keptRevisions() {
+    return List.copyOf(keptRevisions);
+  }
+
+  @Override
+  public synchronized void keepValue(KeyValue written, int sub) {
+    keptRevisions.add(written.getModRevision());
   }
 
   @Override
   public synchronized KeyValue readVersion(HistoryPosition position) {
-    versionReads++;
     reads++;
     return revisions.get((int) position.revision() - 2).events().get(position.sub()).getKv();
   }

@@ -33,7 +33,7 @@ class WatchHubRandomTest {
   private static final int STEPS = 600;
 
   private static final WatchConfig SMALL =
-      new WatchConfig(7, 2000, 600, 3000, 20_000, 2000, Duration.ofNanos(50));
+      new WatchConfig(7, 2000, 600, 3000, 20_000, Duration.ofNanos(50));
 
   @Test
   void everyWatcherReceivesEachMatchingEventOnce() {

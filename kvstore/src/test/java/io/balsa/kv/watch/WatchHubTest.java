@@ -275,18 +275,15 @@ class WatchHubTest {
   }
 
   @Test
-  void largePreviousValuesOfRecentEventsNeedNoReads() {
+  void storeIsAskedToKeepOnlyValuesThatWatchersWillNeed() {
     create("a", request -> request.setPrevKv(true));
+    create("b", request -> request);
     write(history.put("a", "1".repeat(1000)));
-    int before = history.reads();
-    for (int i = 2; i < 10; i++) {
-      write(history.put("a", Integer.toString(i).repeat(1000)));
-      assertThat(last().getEvents(0).getPrevKv().getValue().toStringUtf8())
-          .isEqualTo(Integer.toString(i - 1).repeat(1000));
-    }
-    write(history.write(Map.of("a", Optional.empty())));
-    assertThat(last().getEvents(0).getPrevKv().getVersion()).isEqualTo(9);
-    assertThat(history.reads()).isEqualTo(before);
+    write(history.put("b", "1".repeat(1000)));
+    write(history.put("a", "2".repeat(1000)));
+    assertThat(last().getEvents(0).getPrevKv().getValue().toStringUtf8())
+        .isEqualTo("1".repeat(1000));
+    assertThat(history.keptRevisions()).containsExactly(2L, 4L);
   }
 
   @Test
@@ -299,19 +296,6 @@ class WatchHubTest {
     write(history.put("b", "2".repeat(1000)));
     write(history.put("c", "2".repeat(1000)));
     assertThat(history.reads()).isEqualTo(before);
-  }
-
-  @Test
-  void outdatedSavedValueIsNotReportedAsThePreviousValue() {
-    create("other", request -> request.setPrevKv(true));
-    create("a", request -> request.setPrevKv(true).addFilters(WatchCreateRequest.FilterType.NOPUT));
-    create("a", request -> request.setPrevKv(true).setWatchId(7));
-    write(history.put("a", "1".repeat(1000)));
-    request(cancel(7));
-    write(history.put("a", "2".repeat(1000)));
-    write(history.write(Map.of("a", Optional.empty())));
-    assertThat(last().getEvents(0).getPrevKv().getValue().toStringUtf8())
-        .isEqualTo("2".repeat(1000));
   }
 
   @Test

@@ -35,4 +35,12 @@ public interface EventSource {
 
   /** Reads the version that the event at this position wrote. Returns null if a compaction has removed the version. */
   @Nullable KeyValue readVersion(HistoryPosition position);
+
+  /**
+   * Requests that the next event of this key contain its {@code prev_kv}, so that it needn't be read. Only a hint.
+   *
+   * @param written the version that an event has written
+   * @param sub the index of its event within the revision
+   */
+  default void keepValue(KeyValue written, int sub) {}
 }

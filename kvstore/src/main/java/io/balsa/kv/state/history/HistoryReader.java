@@ -55,6 +55,12 @@ public final class HistoryReader implements EventSource {
     return row == null ? null : EventRow.decode(row).toKeyValue(position.revision());
   }
 
+  @Override
+  public void keepValue(KeyValue written, int sub) {
+    HistoryPosition position = new HistoryPosition(written.getModRevision(), sub);
+    publisher.versionCache().keep(Tables.latest(written.getKey()), position, written.getValue());
+  }
+
   private static final class Scan {
     private final PublishedState now;
     private final KeyRange range;

@@ -1,9 +1,9 @@
 package io.balsa.kv.state.history;
 
 import io.balsa.kv.state.auth.AuthState;
-import io.balsa.kv.state.range.RangeCache;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.NodeStoppedException;
 import java.util.function.Function;
@@ -15,9 +15,8 @@ public final class StatePublisher {
   private volatile @Nullable PublishedState current;
 
   /** Publishes a new state and takes ownership of its snapshot. */
-  public void publish(
-      StoreSnapshot snapshot, AppliedStateRow state, AuthState auth, RangeCache rangeCache) {
-    replace(new PublishedState(snapshot, state, auth, rangeCache));
+  public void publish(PublishedState state) {
+    replace(state);
   }
 
   /**
@@ -30,7 +29,11 @@ public final class StatePublisher {
     if (AppliedStateRow.decode(snapshot.get(Tables.STATE)).equals(published.state())) {
       replace(
           new PublishedState(
-              snapshot, published.state(), published.auth(), published.rangeCache()));
+              snapshot,
+              published.state(),
+              published.auth(),
+              published.versionCache(),
+              published.rangeCache()));
     } else {
       snapshot.close();
     }
@@ -52,6 +55,10 @@ public final class StatePublisher {
   /** Returns the log position and revisions of the newest state without adding a reference to its snapshot. */
   public AppliedStateRow state() {
     return requireOpen(current).state();
+  }
+
+  VersionCache versionCache() {
+    return requireOpen(current).versionCache();
   }
 
   public AuthState auth() {

@@ -5,7 +5,6 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import java.util.Comparator;
@@ -21,7 +20,7 @@ final class HistoricalCursor implements VersionCursor {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  private final OrderedReader reader;
+  private final MvccReader reader;
   private final long revision;
   private final StoreCursor latest;
   private final SupersededVersionCursor ended;
@@ -39,12 +38,12 @@ final class HistoricalCursor implements VersionCursor {
   /** Whether the current version is also the key's newest one. Its row can then be read from {@link #latest}. */
   private boolean isNewest;
 
-  HistoricalCursor(OrderedReader reader, ByteString key, ByteString end, long revision) {
+  HistoricalCursor(MvccReader reader, ByteString key, ByteString end, long revision) {
     this.reader = reader;
     this.revision = revision;
     Span span = Tables.latest(key, end);
-    this.latest = reader.cursor(span.fromKey(), span.toKey(), Direction.UP);
-    this.ended = new SupersededVersionCursor(reader, Tables.index(key, end), revision);
+    this.latest = reader.rows().cursor(span.fromKey(), span.toKey(), Direction.UP);
+    this.ended = new SupersededVersionCursor(reader.rows(), Tables.index(key, end), revision);
   }
 
   @Override
@@ -81,7 +80,7 @@ final class HistoricalCursor implements VersionCursor {
     if (!onEnded || newer == null) {
       newer = VersionRow.decodeHeader(latest.valuePrefix(VersionRow.HEADER_BYTES));
     }
-    VersionRow found = newer.at(revision, reader);
+    VersionRow found = newer.at(revision, reader.rows());
     isNewest = !onEnded && found == newer;
     return found;
   }
@@ -96,8 +95,21 @@ final class HistoricalCursor implements VersionCursor {
 
   @Override
   public KeyValue read() {
-    VersionRow whole = isNewest ? VersionRow.decode(latest.value()) : current();
-    return whole.toKeyValue(key(), reader);
+    return reader.keyValue(key(), whole());
+  }
+
+  @Override
+  public void readInto(RangeSink sink, boolean withValue) {
+    if (withValue) {
+      VersionRow whole = whole();
+      sink.add(key(), whole, reader.value(key(), whole));
+    } else {
+      sink.add(key(), current().withoutLease(), ByteString.EMPTY);
+    }
+  }
+
+  private VersionRow whole() {
+    return isNewest ? VersionRow.decode(latest.value()) : current();
   }
 
   @Override

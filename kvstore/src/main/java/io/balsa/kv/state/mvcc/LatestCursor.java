@@ -4,19 +4,18 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreCursor;
 import org.jspecify.annotations.Nullable;
 
 /** Scans the current keys in order. Only large values need an additional lookup in the history. Not thread-safe. */
 final class LatestCursor implements VersionCursor {
-  private final OrderedReader reader;
+  private final MvccReader reader;
   private final StoreCursor rows;
 
   /** The current row's key, read from the store at most once; null before it is requested. */
   private byte @Nullable [] row;
 
-  LatestCursor(OrderedReader reader, StoreCursor rows) {
+  LatestCursor(MvccReader reader, StoreCursor rows) {
     this.reader = reader;
     this.rows = rows;
   }
@@ -29,7 +28,7 @@ final class LatestCursor implements VersionCursor {
 
   @Override
   public KeyValue read() {
-    return VersionRow.decode(rows.value()).toKeyValue(key(), reader);
+    return reader.keyValue(key(), VersionRow.decode(rows.value()));
   }
 
   @Override
@@ -43,7 +42,7 @@ final class LatestCursor implements VersionCursor {
   public void readInto(RangeSink sink, boolean withValue) {
     if (withValue) {
       VersionRow version = VersionRow.decode(rows.value());
-      sink.add(key(), version, version.value(reader));
+      sink.add(key(), version, reader.value(key(), version));
     } else {
       VersionRow version = VersionRow.decodeHeader(rows.valuePrefix(VersionRow.HEADER_BYTES));
       sink.add(key(), version.withoutLease(), ByteString.EMPTY);

@@ -4,52 +4,97 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.EventRow;
+import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.rows.VersionRow;
+import io.balsa.kv.state.rows.WritableRows;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads keys at any revision that isn't compacted. Thread-safe if {@code rows} is thread-safe and there is no version
- * cache.
+ * Reads keys at any revision that isn't compacted. A reader of a published state is thread-safe if {@code rows} is
+ * thread-safe.
  *
  * @param rows the rows to read. While a command is being applied, they include the command's writes so far
  * @param compacted the oldest readable revision
- * @param versionCache the apply thread's cache of newest versions; null for other readers
+ * @param isApplying whether the reader belongs to the command that is being applied, instead of a published state
  */
 public record MvccReader(
-    OrderedReader rows, long revision, long compacted, @Nullable VersionCache versionCache) {
+    OrderedReader rows, long revision, long compacted, VersionCache cache, boolean isApplying) {
 
-  /** Creates a reader without a version cache, for threads other than the apply thread. */
+  /** Creates a reader of a published state that uses no cache. */
   public MvccReader(OrderedReader rows, long revision, long compacted) {
-    this(rows, revision, compacted, null);
+    this(rows, revision, compacted, VersionCache.DISABLED, false);
+  }
+
+  /** Creates a reader for the command that is being applied. */
+  public static MvccReader applying(WritableRows rows, long revision, long compacted) {
+    return new MvccReader(rows, revision, compacted, rows.versionCache(), true);
   }
 
   /** Returns the newest version of a key; null if the key doesn't exist. */
   public @Nullable VersionRow latest(ByteString key) {
     byte[] row = Tables.latest(key);
-    VersionRow cached = versionCache == null ? null : versionCache.get(row);
+    VersionRow cached = isApplying ? cache.get(row) : null;
     if (cached != null) {
       return cached == VersionCache.ABSENT ? null : cached;
     }
     byte[] found = rows.get(row);
     VersionRow version = found == null ? null : VersionRow.decode(found);
-    if (versionCache != null) {
-      versionCache.put(row, version == null ? VersionCache.ABSENT : version);
+    if (isApplying) {
+      cache.put(row, version == null ? VersionCache.ABSENT : version);
     }
     return version;
+  }
+
+  /** Returns the value of one of a key's versions. */
+  public ByteString value(ByteString key, VersionRow version) {
+    ByteString value = version.knownValue();
+    if (value == null) {
+      value = cache.value(Tables.latest(key), version.position());
+    }
+    return value != null ? value : EventRow.read(rows, version.position()).value();
+  }
+
+  public KeyValue keyValue(ByteString key, VersionRow version) {
+    return version.toKeyValue(key, value(key, version));
+  }
+
+  /** Returns the value of a key's newest version, and caches it for further requests of this key. */
+  ByteString valueInDemand(ByteString key, VersionRow newest) {
+    if (isApplying) {
+      return value(key, newest);
+    }
+    byte[] row = Tables.latest(key);
+    ByteString value = newest.knownValue();
+    if (value == null) {
+      // The store needn't cache the value, too.
+      value =
+          cache.hasRoomFor(row)
+              ? EventRow.readUncached(rows, newest.position()).value()
+              : EventRow.read(rows, newest.position()).value();
+    }
+    cache.offer(row, newest, value, revision);
+    return value;
+  }
+
+  public boolean hasLease(long id) {
+    return isApplying ? LeaseTable.exists(rows, cache, id) : LeaseTable.exists(rows, id);
   }
 
   /** Iterates over the current keys of a range in either direction. */
   public VersionCursor latest(ByteString key, ByteString end, Direction direction) {
     if (end.isEmpty()) {
-      return new PointCursor(rows, key, latest(key));
+      VersionRow cached = isApplying ? null : cache.read(Tables.latest(key), revision);
+      return cached != null
+          ? new PointCursor(key, cached, this::value)
+          : new PointCursor(key, latest(key), this::valueInDemand);
     }
     Span span = Tables.latest(key, end);
-    return new LatestCursor(rows, rows.cursor(span.fromKey(), span.toKey(), direction));
+    return new LatestCursor(this, rows.cursor(span.fromKey(), span.toKey(), direction));
   }
 
   /** Iterates in ascending order over the keys of a range, as they were at a revision. */
@@ -60,10 +105,10 @@ public record MvccReader(
     if (end.isEmpty()) {
       VersionRow newest = latest(key);
       if (newest != null && newest.position().revision() <= atRevision) {
-        return new PointCursor(rows, key, newest);
+        return new PointCursor(key, newest, this::value);
       }
     }
-    return new HistoricalCursor(rows, key, end, atRevision);
+    return new HistoricalCursor(this, key, end, atRevision);
   }
 
   /**

@@ -7,7 +7,6 @@ import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
-import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.rows.WritableRows;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -54,7 +53,7 @@ public final class MvccWriter {
 
   /** Returns a reader that sees the changes made so far. Old revisions stay readable. */
   public MvccReader reader() {
-    return new MvccReader(rows, revision(), compacted, rows.versionCache());
+    return MvccReader.applying(rows, revision(), compacted);
   }
 
   /** The new revision if a key has changed, otherwise the previous revision. */
@@ -101,20 +100,25 @@ public final class MvccWriter {
         prev == null
             ? VersionRow.of(position, newRevision, 1, lease, value)
             : VersionRow.of(position, prev.create(), prev.version() + 1, lease, value);
-    put(key, value, written, prev);
-    return prev;
+    return put(key, value, written, prev);
   }
 
-  private void put(
+  private @Nullable VersionRow put(
       ByteString key, ByteString value, VersionRow written, @Nullable VersionRow prev) {
     puts++;
     byte[] row = Tables.latest(key);
     rows.put(row, written.encode());
-    rows.versionCache().put(row, written);
+    VersionRow replaced = withValue(prev, rows.versionCache().onPut(row, written, value));
     LeaseTable.move(rows, key, prev == null ? 0 : prev.lease(), written.lease());
     append(
         EventRow.put(key, prev == null ? HistoryPosition.NONE : prev.position(), written, value),
-        prev);
+        replaced);
+    return replaced;
+  }
+
+  private static @Nullable VersionRow withValue(
+      @Nullable VersionRow version, @Nullable ByteString cached) {
+    return version == null || cached == null ? version : version.withValue(cached);
   }
 
   /**
@@ -164,11 +168,11 @@ public final class MvccWriter {
     for (ByteString key : keys) {
       VersionRow prev = reader().latest(key);
       if (prev != null) {
+        if (deletedKvs != null) {
+          deletedKvs.accept(reader().keyValue(key, prev));
+        }
         delete(key, prev);
         deleted++;
-        if (deletedKvs != null) {
-          deletedKvs.accept(prev.toKeyValue(key, rows));
-        }
       }
     }
     return deleted;
@@ -178,9 +182,9 @@ public final class MvccWriter {
     deletes++;
     byte[] row = Tables.latest(key);
     rows.delete(row);
-    rows.versionCache().put(row, VersionCache.ABSENT);
+    ByteString cached = rows.versionCache().onDelete(row, nextPosition());
     LeaseTable.move(rows, key, prev.lease(), 0);
-    append(EventRow.delete(key, prev.position()), prev);
+    append(EventRow.delete(key, prev.position()), withValue(prev, cached));
   }
 
   private HistoryPosition nextPosition() {
@@ -211,8 +215,8 @@ public final class MvccWriter {
     HistoryPosition omitted = HistoryPosition.NONE;
     if (prev != null && prev.position().revision() == newRevision) {
       prevKv = reader().prevKv(event, newRevision);
-    } else if (prev != null && prev.smallValue() != null) {
-      prevKv = prev.toKeyValue(event.key(), rows);
+    } else if (prev != null && prev.knownValue() != null) {
+      prevKv = reader().keyValue(event.key(), prev);
     } else if (prev != null) {
       omitted = prev.position();
     }

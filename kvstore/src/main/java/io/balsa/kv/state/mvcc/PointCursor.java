@@ -3,18 +3,22 @@ package io.balsa.kv.state.mvcc;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.store.OrderedReader;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A cursor over at most one current key, found with a point lookup instead of a scan. Not thread-safe. */
 final class PointCursor implements VersionCursor {
-  private final OrderedReader rows;
   private final ByteString key;
   private final @Nullable VersionRow version;
+  private final BiFunction<ByteString, VersionRow, ByteString> values;
   private boolean passed;
 
-  PointCursor(OrderedReader rows, ByteString key, @Nullable VersionRow version) {
-    this.rows = rows;
+  /** @param values reads the value of the key's version */
+  PointCursor(
+      ByteString key,
+      @Nullable VersionRow version,
+      BiFunction<ByteString, VersionRow, ByteString> values) {
+    this.values = values;
     this.key = key;
     this.version = version;
   }
@@ -33,7 +37,7 @@ final class PointCursor implements VersionCursor {
 
   @Override
   public KeyValue read() {
-    return current().toKeyValue(key, rows);
+    return current().toKeyValue(key, values.apply(key, current()));
   }
 
   @Override
@@ -45,7 +49,7 @@ final class PointCursor implements VersionCursor {
   public void readInto(RangeSink sink, boolean withValue) {
     VersionRow read = current();
     if (withValue) {
-      sink.add(key, read, read.value(rows));
+      sink.add(key, read, values.apply(key, read));
     } else {
       sink.add(key, read.withoutLease(), ByteString.EMPTY);
     }

@@ -27,9 +27,7 @@ public interface VersionCursor extends AutoCloseable {
   }
 
   /** Reads the key with its value and lease, or only the key. */
-  default void readInto(RangeSink sink, boolean withValue) {
-    sink.add(withValue ? read() : readKeyOnly());
-  }
+  void readInto(RangeSink sink, boolean withValue);
 
   @Override
   void close();

@@ -68,6 +68,12 @@ public record EventRow(
         requirePresent(rows.get(Tables.log(position.revision(), position.sub())), position));
   }
 
+  /** Like {@link #read}, but adds nothing to the store's cache. */
+  public static EventRow readUncached(OrderedReader rows, HistoryPosition position) {
+    byte[] row = rows.uncachedGet(Tables.log(position.revision(), position.sub()));
+    return decode(requirePresent(row, position));
+  }
+
   /** Like {@link #read}, but doesn't read the key and the value. */
   static EventRow readHeader(OrderedReader rows, HistoryPosition position) {
     byte[] row = rows.getValuePrefix(Tables.log(position.revision(), position.sub()), HEADER_BYTES);
@@ -140,9 +146,7 @@ public record EventRow(
 
   public KeyValue toKeyValue(long revision) {
     return new VersionRow(new HistoryPosition(revision, 0), create, version, lease, null)
-        .withoutValue(key)
-        .setValue(value)
-        .build();
+        .toKeyValue(key, value);
   }
 
   /** Converts the row to an event of the API, without {@code prev_kv}. */

@@ -19,6 +19,8 @@ public final class LeaseTable {
   /** The estimated heap size of a key object without its bytes. */
   private static final int KEY_OVERHEAD_BYTES = 48;
 
+  private static final VersionRow EXISTS = new VersionRow(HistoryPosition.NONE, 1, 1, 0, null);
+
   private LeaseTable() {}
 
   public static @Nullable LeaseRecord find(OrderedReader rows, long id) {
@@ -28,6 +30,19 @@ public final class LeaseTable {
 
   public static boolean exists(OrderedReader rows, long id) {
     return rows.get(Tables.lease(id)) != null;
+  }
+
+  /** Like {@link #exists(OrderedReader, long)}, but caches the lease like a key, because many puts use the same lease. */
+  public static boolean exists(OrderedReader rows, VersionCache cache, long id) {
+    byte[] row = Tables.lease(id);
+    if (cache.get(row) != null) {
+      return true;
+    }
+    boolean exists = rows.get(row) != null;
+    if (exists) {
+      cache.put(row, EXISTS);
+    }
+    return exists;
   }
 
   /** @param leaseBytes the memory to reserve for each lease */
@@ -85,6 +100,7 @@ public final class LeaseTable {
 
   public static void remove(WritableRows rows, long id) {
     rows.delete(Tables.lease(id));
+    rows.versionCache().forget(Tables.lease(id));
   }
 
   /** Moves a key from one lease to another. The id 0 stands for no lease. */

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param position the event that wrote the version
  * @param create the revision that started the key's current generation
  * @param version the number of writes in this generation
- * @param smallValue the value; null if only the history contains it
+ * @param knownValue the value; null if it must be read from the history
  */
 public record VersionRow(
     HistoryPosition position,
     long create,
     long version,
     long lease,
-    @Nullable ByteString smallValue) {
+    @Nullable ByteString knownValue) {
   /** The size of a row without its value. */
   public static final int HEADER_BYTES = 37;
 
@@ -51,13 +51,13 @@ public record VersionRow(
   }
 
   public byte[] encode() {
-    int valueBytes = smallValue == null ? 0 : smallValue.size();
+    int valueBytes = knownValue == null ? 0 : knownValue.size();
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + valueBytes);
     out.putLong(position.revision()).putInt(position.sub());
     out.putLong(create).putLong(version).putLong(lease);
-    out.put(smallValue == null ? IN_HISTORY : INLINE);
-    if (smallValue != null) {
-      smallValue.copyTo(out);
+    out.put(knownValue == null ? IN_HISTORY : INLINE);
+    if (knownValue != null) {
+      knownValue.copyTo(out);
     }
     return out.array();
   }
@@ -79,18 +79,23 @@ public record VersionRow(
     return decode(row, null);
   }
 
-  private static VersionRow decode(byte[] row, @Nullable ByteString smallValue) {
+  private static VersionRow decode(byte[] row, @Nullable ByteString knownValue) {
     ByteBuffer in = ByteBuffer.wrap(row);
     HistoryPosition position = new HistoryPosition(in.getLong(), in.getInt());
-    return new VersionRow(position, in.getLong(), in.getLong(), in.getLong(), smallValue);
+    return new VersionRow(position, in.getLong(), in.getLong(), in.getLong(), knownValue);
   }
 
   public VersionRow withoutInlineValue() {
-    return smallValue == null ? this : new VersionRow(position, create, version, lease, null);
+    return knownValue == null ? this : new VersionRow(position, create, version, lease, null);
+  }
+
+  /** Returns this version with its value, for readers. The result must not be encoded, because the value may be large. */
+  public VersionRow withValue(ByteString value) {
+    return new VersionRow(position, create, version, lease, value);
   }
 
   public VersionRow withoutLease() {
-    return lease == 0 ? this : new VersionRow(position, create, version, 0, smallValue);
+    return lease == 0 ? this : new VersionRow(position, create, version, 0, knownValue);
   }
 
   /**
@@ -113,10 +118,6 @@ public record VersionRow(
     return new VersionRow(current, event.create(), event.version(), event.lease(), null);
   }
 
-  public ByteString value(OrderedReader rows) {
-    return smallValue != null ? smallValue : EventRow.read(rows, position).value();
-  }
-
   /** The API's key-value pair of this version, without the value. */
   public KeyValue.Builder withoutValue(ByteString key) {
     return KeyValue.newBuilder()
@@ -127,7 +128,7 @@ public record VersionRow(
         .setLease(lease);
   }
 
-  public KeyValue toKeyValue(ByteString key, OrderedReader rows) {
-    return withoutValue(key).setValue(value(rows)).build();
+  public KeyValue toKeyValue(ByteString key, ByteString value) {
+    return withoutValue(key).setValue(value).build();
   }
 }

@@ -75,13 +75,13 @@ public final class TxnWriter implements TxnEvaluator.Ops {
         // The key existed before the transaction, but an earlier operation has deleted it.
         throw KvError.KEY_NOT_FOUND.exception();
       }
-      value = request.getIgnoreValue() ? prev.value(writer.reader().rows()) : value;
+      value = request.getIgnoreValue() ? writer.reader().value(request.getKey(), prev) : value;
       lease = request.getIgnoreLease() ? prev.lease() : lease;
     }
     VersionRow prev = writer.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
     if (request.getPrevKv() && prev != null) {
-      KeyValue prevKv = prev.toKeyValue(request.getKey(), writer.reader().rows());
+      KeyValue prevKv = writer.reader().keyValue(request.getKey(), prev);
       if (reserve(prevKv)) {
         response.setPrevKv(prevKv);
       }

@@ -4,7 +4,6 @@ import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.state.mvcc.MvccReader;
-import io.balsa.kv.state.rows.LeaseTable;
 
 /**
  * Validates puts and deletes against the state before the command, with the same result on every member. The server has
@@ -41,7 +40,7 @@ final class WriteValidator {
   }
 
   private static void requireLease(PutRequest put, MvccReader before) {
-    if (put.getLease() != 0 && !LeaseTable.exists(before.rows(), put.getLease())) {
+    if (put.getLease() != 0 && !before.hasLease(put.getLease())) {
       throw KvError.LEASE_NOT_FOUND.exception();
     }
   }

@@ -21,6 +21,7 @@ import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.range.RangeCache;
 import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.VersionCache;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -172,6 +173,7 @@ final class EtcdExportTest {
             kv.store.snapshot(),
             new AppliedStateRow(kv.machine.lastApplied(), 1000, -1, 0),
             kv.machine.auth(),
+            VersionCache.DISABLED,
             new RangeCache(1024, 1, 1));
     try {
       Map<ByteBuffer, byte[]> events = export(raised).entries("key");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Cached versions are correct, and most recently used keys are cached. */
 class VersionCacheTest {
-  private final VersionCache cache = new VersionCache(VersionCache.slotsFor(500 << 20));
+  private final VersionCache cache = new VersionCache(VersionCache.slotsFor(500 << 20), 0);
 
   private static byte[] row(int number) {
     byte[] key = ByteBuffer.allocate(4 + number % 7).putInt(number).array();
@@ -27,7 +27,7 @@ class VersionCacheTest {
   void cachedVersionIsAlwaysTheLatest() {
     SplittableRandom random = new SplittableRandom(3);
     Map<Integer, VersionRow> expected = new HashMap<>();
-    for (int revision = 1; revision < 200_000; revision++) {
+    for (int revision = 2; revision < 200_000; revision++) {
       int number = random.nextInt(3_000);
       if (random.nextInt(5) == 0) {
         cache.put(row(number), VersionCache.ABSENT);
@@ -49,10 +49,10 @@ class VersionCacheTest {
 
   @Test
   void smallHeapHasSmallCache() {
-    VersionCache small = new VersionCache(VersionCache.slotsFor(32 << 20));
+    VersionCache small = new VersionCache(VersionCache.slotsFor(32 << 20), 0);
     int keys = 300_000;
     for (int i = 0; i < keys; i++) {
-      small.put(row(i), version(i + 1, i));
+      small.put(row(i), version(i + 2, i));
     }
     assertThat(IntStream.range(0, keys).filter(i -> small.get(row(i)) != null).count())
         .isBetween(10_000L, 20_000L);
@@ -62,7 +62,7 @@ class VersionCacheTest {
   void sequentialKeysAreNearlyAllCached() {
     int keys = 100_000;
     for (int i = 0; i < 2 * keys; i++) {
-      cache.put(row(i % keys), version(i + 1, i));
+      cache.put(row(i % keys), version(i + 2, i));
     }
     int cached = 0;
     for (int i = 0; i < keys; i++) {
