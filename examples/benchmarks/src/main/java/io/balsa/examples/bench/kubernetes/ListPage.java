@@ -21,6 +21,9 @@ import java.io.UncheckedIOException;
  * @param revision the store's revision, or 0 in all but the last response of a stream
  */
 record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
+  /** Small, because the decoder copies a full buffer at the start of each key, but skips the rest of its value. */
+  static final int BUFFER_BYTES = 128;
+
   static final MethodDescriptor<RangeRequest, ListPage> RANGE =
       KVGrpc.getRangeMethod().toBuilder(
               KVGrpc.getRangeMethod().getRequestMarshaller(), new Decoder(false))
@@ -40,7 +43,7 @@ record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
     @Override
     public ListPage parse(InputStream stream) {
       try {
-        CodedInputStream message = CodedInputStream.newInstance(stream);
+        CodedInputStream message = CodedInputStream.newInstance(stream, BUFFER_BYTES);
         if (isStreamed && message.readTag() != 0) {
           var unused = message.pushLimit(message.readRawVarint32());
         }

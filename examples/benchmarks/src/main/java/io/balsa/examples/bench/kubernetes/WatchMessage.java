@@ -35,7 +35,7 @@ record WatchMessage(boolean isCreated, boolean isCanceled, long[] revisions) {
     @Override
     public WatchMessage parse(InputStream stream) {
       try {
-        CodedInputStream message = CodedInputStream.newInstance(stream);
+        CodedInputStream message = CodedInputStream.newInstance(stream, ListPage.BUFFER_BYTES);
         boolean created = false;
         boolean canceled = false;
         long[] revisions = NONE;
