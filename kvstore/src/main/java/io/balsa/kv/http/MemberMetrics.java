@@ -14,6 +14,7 @@ import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ServerVersion;
@@ -122,7 +123,7 @@ public final class MemberMetrics {
         "Batches of commands that took longer than --warning-apply-duration.",
         slowApplies::count);
     addClientLimits(member.memory());
-    addLongReads(member.reads());
+    addLongReads(member.reads(), member.pacer());
     if (member.traffic().isEnabled()) {
       PrefixMetrics.add(member.traffic(), registry);
     }
@@ -259,7 +260,7 @@ public final class MemberMetrics {
         .register(registry);
   }
 
-  private void addLongReads(ReadPool reads) {
+  private void addLongReads(ReadPool reads, ListPacer pacer) {
     gauge(
         "balsa_long_reads_running",
         "Reads of many keys or large responses that are running.",
@@ -272,6 +273,10 @@ public final class MemberMetrics {
         "balsa_long_reads_wait_seconds_total",
         "Time that long reads have waited for a free thread.",
         () -> reads.longReadsWaitTime().toNanos() / 1e9);
+    counter(
+        "balsa_long_reads_paced_seconds_total",
+        "Time that long responses were held back to protect the latency of writes.",
+        () -> pacer.delay().toNanos() / 1e9);
   }
 
   private void ofBudgets(

@@ -8,11 +8,13 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeStreamResponse;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.rpc.wire.DeferredMessages;
 import io.balsa.kv.rpc.wire.WireMarshaller;
 import io.balsa.kv.rpc.wire.WireMessage;
 import io.balsa.kv.state.range.EncodedRange;
 import io.grpc.Attributes;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -32,7 +35,8 @@ final class RangeMethods {
   private static final MethodDescriptor<RangeRequest, EncodedRange> RANGE =
       KVGrpc.getRangeMethod().toBuilder(
               KVGrpc.getRangeMethod().getRequestMarshaller(),
-              new WireMarshaller<>(RangeMessage::new, 1 << 10))
+              new WireMarshaller<EncodedRange>(
+                  range -> DeferredMessages.placeholderOr(new RangeMessage(range)), 1 << 10))
           .build();
 
   private static final MethodDescriptor<RangeRequest, EncodedRange> RANGE_STREAM =
@@ -57,9 +61,9 @@ final class RangeMethods {
       Handler<TxnRequest, TxnResponse> txn) {
     List<ServerMethodDefinition<?, ?>> methods =
         List.of(
-            unary(RANGE, range),
+            unary(RANGE, range, call -> DeferredMessages.enableFor(call, EncodedRange::parts)),
             serverStreaming(RANGE_STREAM, rangeStream),
-            unary(KVGrpc.getTxnMethod(), txn));
+            unary(KVGrpc.getTxnMethod(), txn, UnaryOperator.identity()));
     Map<String, ServerMethodDefinition<?, ?>> byName = new LinkedHashMap<>();
     Stream.concat(generated.getMethods().stream(), methods.stream())
         .forEach(method -> byName.put(method.getMethodDescriptor().getFullMethodName(), method));
@@ -73,13 +77,15 @@ final class RangeMethods {
   }
 
   private static <Q, R> ServerMethodDefinition<Q, R> unary(
-      MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+      MethodDescriptor<Q, R> method,
+      Handler<Q, R> handler,
+      UnaryOperator<ServerCall<Q, R>> decorator) {
     return ServerMethodDefinition.create(
         method,
         (call, headers) ->
             ServerCalls.<Q, R>asyncUnaryCall(
                     (request, observer) -> handler.handle(request, observer, call.getAttributes()))
-                .startCall(call, headers));
+                .startCall(decorator.apply(call), headers));
   }
 
   private static <Q, R> ServerMethodDefinition<Q, R> serverStreaming(

@@ -8,8 +8,12 @@ import java.util.Map;
  *
  * @param callsPerSecond the rate limit of each user or common name, and of {@link #OTHER_CLIENTS}
  * @param prefixBytes the maximum total size of the current keys and values with each prefix
+ * @param listBytesPerSecondMin the bandwidth that long responses keep even if they slow down writes
  */
-public record QuotaSettings(Map<String, Long> callsPerSecond, Map<ByteString, Long> prefixBytes) {
+public record QuotaSettings(
+    Map<String, Long> callsPerSecond,
+    Map<ByteString, Long> prefixBytes,
+    long listBytesPerSecondMin) {
   /** Stands for each client without a limit of its own. */
   public static final String OTHER_CLIENTS = "*";
 

@@ -2,6 +2,7 @@ package io.balsa.kv.request;
 
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.state.KvStateMachine;
 import java.time.Duration;
@@ -21,6 +22,7 @@ public record MemberContext(
     RequestRouter router,
     LeaderChannel leaderChannel,
     ReadPool reads,
+    ListPacer pacer,
     ClientMemory memory,
     PrefixTraffic traffic,
     Duration electionTimeout) {

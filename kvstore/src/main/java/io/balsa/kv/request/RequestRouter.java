@@ -202,7 +202,7 @@ public final class RequestRouter implements AutoCloseable {
    */
   private abstract class Request<A, T> extends CompletableFuture<T>
       implements Runnable, BiConsumer<A, Throwable> {
-    private final long deadlineNanos = System.nanoTime() + limits.timeout().toNanos();
+    private final long startNanos = System.nanoTime();
     private long backoffNanos = INITIAL_BACKOFF.toNanos();
 
     /** The newest term for which a leader was known when the latest attempt started. */
@@ -216,6 +216,10 @@ public final class RequestRouter implements AutoCloseable {
     }
 
     abstract CompletableFuture<A> attempt();
+
+    long elapsedNanos() {
+      return System.nanoTime() - startNanos;
+    }
 
     /** Starts an attempt. */
     @Override
@@ -238,7 +242,7 @@ public final class RequestRouter implements AutoCloseable {
       long pauseNanos =
           Math.min(
               needsNewLeader ? MAX_BACKOFF.toNanos() : backoffNanos,
-              deadlineNanos - System.nanoTime());
+              limits.timeout().toNanos() - elapsedNanos());
       if (pauseNanos <= 0) {
         fail((reason == RejectReason.NO_LEADER ? errorWithoutLeader : KvError.TIMEOUT).exception());
         return;
@@ -295,7 +299,7 @@ public final class RequestRouter implements AutoCloseable {
 
     private void onCommitted(KvResult result) {
       Failpoints.at(KvFailpoint.ANSWER_BEFORE);
-      proposals.onEnd(false);
+      proposals.onCommitted(elapsedNanos());
       T value;
       try {
         value = response.apply(result);
@@ -308,7 +312,7 @@ public final class RequestRouter implements AutoCloseable {
 
     @Override
     void fail(Throwable cause) {
-      proposals.onEnd(true);
+      proposals.onFailed();
       super.fail(cause);
     }
   }

@@ -13,9 +13,9 @@ public final class ConnectionLoop {
 
   private ConnectionLoop() {}
 
-  /** Returns the attributes of a new connection. */
-  public static Attributes attributes(Executor loop) {
-    return Attributes.newBuilder().set(LOOP, loop).build();
+  /** Returns the attributes of a new connection with its event loop. */
+  public static Attributes addTo(Attributes connection, Executor loop) {
+    return connection.toBuilder().set(LOOP, loop).build();
   }
 
   /** Returns the event loop, or null for the in-process transport. */

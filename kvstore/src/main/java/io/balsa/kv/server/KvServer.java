@@ -141,7 +141,7 @@ public final class KvServer implements AutoCloseable {
             member.memory().responses());
     resources.add("the HTTP endpoint", endpoint::close);
     ClientLimits limits =
-        ClientLimits.ofHeap(member.memory(), config.clientPort().messageBytesMax());
+        ClientLimits.ofHeap(member.memory(), member.pacer(), config.clientPort().messageBytesMax());
     serveHttp(metrics.secured(tls), endpoint.monitoring(), limits.forMonitoring());
     serveHttp(httpSockets, endpoint.handler(), limits);
     ClientPort port =

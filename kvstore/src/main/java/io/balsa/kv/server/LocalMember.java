@@ -34,6 +34,7 @@ import io.balsa.kv.request.RequireLeaderInterceptor;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.HeaderMemory;
 import io.balsa.kv.rpc.LearnerInterceptor;
+import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -295,6 +296,8 @@ final class LocalMember {
     if (traffic.isEnabled()) {
       state.addListener(traffic);
     }
+    ListPacer pacer = new ListPacer(config.quotas().listBytesPerSecondMin(), System::nanoTime);
+    router.proposals().onLatency(pacer::onWrite);
     return new MemberContext(
         self.member(),
         self.clusterId(),
@@ -304,6 +307,7 @@ final class LocalMember {
         router,
         leaderChannel,
         reads,
+        pacer,
         memory,
         traffic,
         config.raft().electionTimeout());
@@ -396,6 +400,10 @@ final class LocalMember {
 
   MemberMetrics metrics() {
     return metrics;
+  }
+
+  ListPacer pacer() {
+    return context.pacer();
   }
 
   ClientMemory memory() {

@@ -15,6 +15,7 @@ import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.wire.MessageBundle;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ClientPort;
@@ -87,7 +88,10 @@ final class WatchFanOutTest {
             SETTINGS,
             List.of(ServerInterceptors.intercept(service.definition(), sends)),
             new HttpRoutes(),
-            ClientLimits.ofHeap(ClientMemory.UNLIMITED, SETTINGS.messageBytesMax()));
+            ClientLimits.ofHeap(
+                ClientMemory.UNLIMITED,
+                new ListPacer(1 << 20, System::nanoTime),
+                SETTINGS.messageBytesMax()));
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();
     requests = WatchGrpc.newStub(channel).watch(new Queueing());
   }

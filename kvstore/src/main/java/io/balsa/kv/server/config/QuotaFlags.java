@@ -3,30 +3,52 @@ package io.balsa.kv.server.config;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
+import io.balsa.kv.rpc.ListPacer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses the limits of clients and key prefixes, which are lists of {@code NAME=LIMIT}. Stateless. */
+/** Parses the limits of clients and key prefixes, which are lists of {@code NAME=LIMIT}, and of long responses. Stateless. */
 final class QuotaFlags {
   private static final String RATES = "balsa-client-rate-limits";
   private static final String QUOTAS = "balsa-prefix-quotas";
+  private static final String LISTS = "balsa-min-list-bytes-per-second";
 
   private static final Pattern RATE = Pattern.compile("[1-9][0-9]{0,6}");
   private static final Pattern SIZE =
       Pattern.compile("([1-9][0-9]{0,17})|([1-9][0-9]{0,8})([KMG])iB");
+
+  private static final long LIST_BYTES_MIN = 1 << 20;
 
   private QuotaFlags() {}
 
   /** @throws UsageException if a flag has an invalid value */
   static QuotaSettings parse(Flags flags) {
     Map<ByteString, Long> quotas = new HashMap<>();
-    limits(flags, QUOTAS, "PREFIX=SIZE, as in /registry/events/=500MiB", QuotaFlags::bytes)
+    limits(
+            flags,
+            QUOTAS,
+            "PREFIX=SIZE, as in /registry/events/=500MiB",
+            text -> bytes(QUOTAS, text))
         .forEach((prefix, bytes) -> quotas.put(ByteString.copyFromUtf8(prefix), bytes));
     return new QuotaSettings(
-        limits(flags, RATES, "NAME=CALLS, as in backup=100", QuotaFlags::rate), quotas);
+        limits(flags, RATES, "NAME=CALLS, as in backup=100", QuotaFlags::rate),
+        quotas,
+        listBandwidth(flags));
+  }
+
+  private static long listBandwidth(Flags flags) {
+    String text = flags.get(LISTS);
+    if (text.isEmpty()) {
+      return ListPacer.defaultBytesPerSecondMin();
+    }
+    long bytes = text.equals("unlimited") ? QuotaSettings.UNLIMITED : bytes(LISTS, text);
+    if (bytes < LIST_BYTES_MIN) {
+      throw new UsageException("--" + LISTS + " must be at least 1MiB, or unlimited, not " + text);
+    }
+    return bytes;
   }
 
   private static Map<String, Long> limits(
@@ -68,12 +90,12 @@ final class QuotaFlags {
     return Long.parseLong(text);
   }
 
-  private static long bytes(String text) {
+  private static long bytes(String flag, String text) {
     Matcher size = SIZE.matcher(text);
     if (!size.matches()) {
       throw new UsageException(
           "--"
-              + QUOTAS
+              + flag
               + ": '"
               + text
               + "' must be a positive whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,20 +13,24 @@ import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the {@link ClientLimits} to the calls of a gRPC connection: refuses calls above the limit, delays large
- * requests, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC. Runs on the connection's
+ * requests, paces long responses, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC. Runs on the connection's
  * event loop.
  */
 final class CallGuard extends Http2FrameListenerDecorator {
+  private static final AsciiString KV_SERVICE = AsciiString.of("/" + KVGrpc.SERVICE_NAME + "/");
+
   private final Http2ConnectionHandler handler;
   private final Http2Connection connection;
   private final ClientLimits limits;
   private final OpenCalls calls;
   private final RequestGate requests;
   private final ResponseMonitor responses;
+  private final PacedFlowController pacing;
 
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
@@ -42,6 +47,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.calls = calls;
     this.requests = new RequestGate(this, handler, grpc, limits);
     this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
+    this.pacing = PacedFlowController.install(handler, limits.pacer());
   }
 
   static void install(Http2ConnectionHandler handler, ClientLimits limits, OpenCalls calls) {
@@ -72,7 +78,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (isAdmitted(ctx, streamId)) {
+    if (admit(ctx, streamId, headers)) {
       listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
     }
   }
@@ -88,26 +94,36 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (isAdmitted(ctx, streamId)) {
+    if (admit(ctx, streamId, headers)) {
       listener.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
   }
 
-  private boolean isAdmitted(ChannelHandlerContext ctx, int streamId) {
+  /** Returns false if the call is refused. */
+  private boolean admit(ChannelHandlerContext ctx, int streamId, Http2Headers headers) {
     if (context == null) {
       context = ctx;
       calls.addConnection(this);
       ctx.channel().closeFuture().addListener(closed -> calls.removeConnection(this));
     }
-    if (!calls.areTooMany()) {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream == null) {
       return true;
     }
-    Http2Stream stream = connection.stream(streamId);
-    if (stream != null) {
+    if (calls.areTooMany()) {
       cancel(ctx, stream, Reason.TOO_MANY_CALLS);
+      return false;
     }
-    return stream == null;
+    if (!isKvCall(headers)) {
+      pacing.exempt(stream); // Watches and backups aren't lists.
+    }
+    return true;
+  }
+
+  private static boolean isKvCall(Http2Headers headers) {
+    CharSequence path = headers.path();
+    return path != null && AsciiString.of(path).startsWith(KV_SERVICE);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.balsa.kv.server.port;
 
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
 import java.time.Duration;
 
 /**
@@ -14,6 +15,7 @@ import java.time.Duration;
  */
 public record ClientLimits(
     ClientMemory memory,
+    ListPacer pacer,
     int messageBytesMax,
     ConnectionLimit connections,
     int callsMax,
@@ -32,10 +34,11 @@ public record ClientLimits(
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
   /** Returns the limits for the maximum heap size of this JVM. */
-  public static ClientLimits ofHeap(ClientMemory memory, int messageBytesMax) {
+  public static ClientLimits ofHeap(ClientMemory memory, ListPacer pacer, int messageBytesMax) {
     long heap = Runtime.getRuntime().maxMemory();
     return new ClientLimits(
         memory,
+        pacer,
         messageBytesMax,
         new ConnectionLimit(
             (int) Math.min(heap / CONNECTION_BYTES, Integer.MAX_VALUE), memory.rejections()),
@@ -48,6 +51,7 @@ public record ClientLimits(
   public ClientLimits forMonitoring() {
     return new ClientLimits(
         memory,
+        pacer,
         messageBytesMax,
         new ConnectionLimit(MONITORING_CONNECTIONS_MAX, memory.rejections()),
         callsMax,

@@ -12,6 +12,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.WriteBufferWaterMark;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.time.Duration;
@@ -36,6 +37,10 @@ public final class ClientPort implements AutoCloseable {
    * default would split a large response into many system calls.
    */
   private static final int SEND_BUFFER_BYTES = 512 << 10;
+
+  /** HTTP/2 passes at most this much to the socket at once. The default of 64 KB would need many more system calls. */
+  private static final WriteBufferWaterMark WATER_MARK =
+      new WriteBufferWaterMark(128 << 10, 256 << 10);
 
   /**
    * The amount of data that a client may send for a call before the member has processed it. Each large request that
@@ -101,6 +106,7 @@ public final class ClientPort implements AutoCloseable {
             // thread would take ten times as long as the call itself.
             .directExecutor()
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
+            .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .addTransportFilter(BundleOpener.transportFilter())
             .addTransportFilter(ClientCertificate.transportFilter())
             .protocolNegotiator(

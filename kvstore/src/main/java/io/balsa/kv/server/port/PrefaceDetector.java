@@ -1,7 +1,6 @@
 package io.balsa.kv.server.port;
 
 import io.balsa.kv.rpc.ConnectionLoop;
-import io.balsa.kv.rpc.wire.BundleOpener;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -16,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,14 +40,20 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
   private static final long TIMEOUT_SECONDS = 60;
 
   private final ChannelHandler grpc;
+  private final Function<ChannelPipeline, Attributes> grpcWriters;
   private final Consumer<ChannelPipeline> http1;
   private @Nullable ScheduledFuture<?> timeout;
 
   /**
    * @param grpc gRPC's plaintext negotiation
+   * @param grpcWriters adds the handlers that precede gRPC's for writes, and returns the connection's attributes for them
    * @param http1 adds the handlers of an HTTP/1.1 connection
    */
-  public PrefaceDetector(ChannelHandler grpc, Consumer<ChannelPipeline> http1) {
+  public PrefaceDetector(
+      ChannelHandler grpc,
+      Function<ChannelPipeline, Attributes> grpcWriters,
+      Consumer<ChannelPipeline> http1) {
+    this.grpcWriters = grpcWriters;
     this.grpc = grpc;
     this.http1 = http1;
   }
@@ -94,16 +100,16 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
   private void switchToGrpc(ChannelHandlerContext ctx) {
     ChannelPipeline pipeline = ctx.pipeline();
     pipeline.addAfter(ctx.name(), null, grpc);
-    pipeline.addLast(new BundleOpener());
+    Attributes attributes = attributes(pipeline, grpcWriters.apply(pipeline));
     ctx.fireUserEventTriggered(
         InternalProtocolNegotiationEvent.withAttributes(
-            InternalProtocolNegotiationEvent.getDefault(), attributes(pipeline)));
+            InternalProtocolNegotiationEvent.getDefault(), attributes));
     pipeline.remove(this); // Forwards the received bytes.
   }
 
-  /** Returns the connection's attributes for gRPC: its event loop and the TLS session with the client's certificate. */
-  private static Attributes attributes(ChannelPipeline pipeline) {
-    Attributes attributes = ConnectionLoop.attributes(pipeline.channel().eventLoop());
+  /** Completes the connection's attributes for gRPC with its event loop and the TLS session with the client's certificate. */
+  private static Attributes attributes(ChannelPipeline pipeline, Attributes others) {
+    Attributes attributes = ConnectionLoop.addTo(others, pipeline.channel().eventLoop());
     SslHandler tls = pipeline.get(SslHandler.class);
     return tls == null
         ? attributes

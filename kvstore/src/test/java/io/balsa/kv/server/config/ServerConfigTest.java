@@ -190,6 +190,8 @@ final class ServerConfigTest {
         "--balsa-prefix-quotas=/a/*=1 | contain a wildcard",
         "--balsa-client-rate-limits=team-*=1 | contain a wildcard",
         "--balsa-prefix-quotas=/a/=1,/a/=2 | has two limits",
+        "--balsa-min-list-bytes-per-second=100 | must be at least 1MiB, or unlimited",
+        "--balsa-min-list-bytes-per-second=1GB | balsa-min-list-bytes-per-second: '1GB' must be",
         "--balsa-client-rate-limits=100 | must have the form NAME=CALLS",
         "--balsa-client-rate-limits=a=0 | from 1 to 9999999, or unlimited",
         "--listen-metrics-urls=a:1 | http://host:port",

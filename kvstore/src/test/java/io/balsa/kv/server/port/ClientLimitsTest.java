@@ -14,6 +14,7 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
@@ -56,6 +57,7 @@ final class ClientLimitsTest {
       new ClientLimits(
           new ClientMemory(
               responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections),
+          new ListPacer(1 << 20, System::nanoTime),
           3 * MIB,
           new ConnectionLimit(3, rejections),
           4,

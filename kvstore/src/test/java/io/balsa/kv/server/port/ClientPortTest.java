@@ -14,6 +14,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -47,7 +48,10 @@ final class ClientPortTest {
           1024, 100, Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
 
   private static final ClientLimits LIMITS =
-      ClientLimits.ofHeap(ClientMemory.ofHeap(), SETTINGS.messageBytesMax());
+      ClientLimits.ofHeap(
+          ClientMemory.ofHeap(),
+          new ListPacer(1 << 20, System::nanoTime),
+          SETTINGS.messageBytesMax());
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

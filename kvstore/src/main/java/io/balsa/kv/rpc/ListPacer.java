@@ -1,0 +1,142 @@
+package io.balsa.kv.rpc;
+
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Limits the bandwidth of long responses while they slow down writes (decision 31). Thread-safe.
+ *
+ * <p>As in LEDBAT (RFC 6817), the pacer compares the current latency with a baseline. It halves the rate if writes take
+ * much longer than usual, and otherwise raises it slowly. Without writes, nothing is paced.
+ */
+public final class ListPacer {
+  private static final long MIB = 1 << 20;
+
+  /** The default minimum rate for each processor. Sending at this rate takes a few percent of its time. */
+  private static final long BYTES_PER_SECOND_PER_PROCESSOR = 32 * MIB;
+
+  /** After a pause, this amount is sent without a limit, so that a starting client isn't delayed. */
+  static final long BURST_BYTES = 128 * MIB;
+
+  static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The rate changes after each interval. An interval lasts at least this long and contains a few writes. */
+  static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private static final int INTERVAL_WRITES_MIN = 4;
+
+  /** If an interval lasts longer, there are too few writes to protect. */
+  private static final long INTERVAL_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+  /** Writes count as slowed down if their mean latency exceeds the baseline by this factor. */
+  private static final double LATENCY_FACTOR_MAX = 1.25;
+
+  private static final double GROWTH = 1.05;
+
+  /** The baseline is a moving average over about this number of intervals. */
+  private static final int BASELINE_INTERVALS = 32;
+
+  private final double rateMin;
+  private final LongSupplier nanoClock;
+
+  // The following fields are guarded by `this`. Rates are in bytes per nanosecond.
+  private double rate;
+
+  /** The latency of writes while long responses use no more than the minimum rate; NaN until it is known. */
+  private double baselineNanos = Double.NaN;
+
+  private long burstLeft = BURST_BYTES;
+  private long lastSendAt;
+
+  /** The time at which all bytes so far would have been sent at the current rate. */
+  private long freeAt;
+
+  private long intervalStart;
+  private boolean hasRecentWrites;
+  private int writes;
+  private long writeNanos;
+  private long intervalBytes;
+  private boolean hasDelayed;
+  private long delayNanos;
+
+  /** @param bytesPerSecondMin the bandwidth that long responses together always receive */
+  public ListPacer(long bytesPerSecondMin, LongSupplier nanoClock) {
+    this.rateMin = bytesPerSecondMin / 1e9;
+    this.rate = rateMin;
+    this.nanoClock = nanoClock;
+    this.intervalStart = nanoClock.getAsLong();
+    this.lastSendAt = intervalStart;
+    this.freeAt = intervalStart;
+  }
+
+  public static long defaultBytesPerSecondMin() {
+    return Runtime.getRuntime().availableProcessors() * BYTES_PER_SECOND_PER_PROCESSOR;
+  }
+
+  /** Records the time from a proposal until its result. */
+  public synchronized void onWrite(long nanos) {
+    long now = nanoClock.getAsLong();
+    writes++;
+    // A single write that has waited for an election must not distort the baseline for long.
+    writeNanos += Math.min(nanos, INTERVAL_NANOS_MAX);
+    long elapsed = now - intervalStart;
+    if (elapsed >= INTERVAL_NANOS && writes >= INTERVAL_WRITES_MIN) {
+      adjust((double) writeNanos / writes, elapsed);
+      hasRecentWrites = elapsed <= INTERVAL_NANOS_MAX;
+      intervalStart = now;
+      writes = 0;
+      writeNanos = 0;
+      intervalBytes = 0;
+      hasDelayed = false;
+    }
+  }
+
+  private void adjust(double latencyNanos, long elapsedNanos) {
+    if (Double.isNaN(baselineNanos)) {
+      baselineNanos = latencyNanos;
+    }
+    boolean isBaseline = hasDelayed ? rate == rateMin : intervalBytes <= rateMin * elapsedNanos;
+    if (latencyNanos > LATENCY_FACTOR_MAX * baselineNanos && intervalBytes > 0) {
+      rate = Math.max(rateMin, rate / 2);
+    } else if (hasDelayed) {
+      rate *= GROWTH;
+    }
+    if (isBaseline || latencyNanos < baselineNanos) {
+      baselineNanos += (latencyNanos - baselineNanos) / BASELINE_INTERVALS;
+    }
+  }
+
+  /** Counts bytes and returns true if they may be sent at any speed. Otherwise, the caller must {@link #reserve} them. */
+  public synchronized boolean trySendUnpaced(long bytes) {
+    long now = nanoClock.getAsLong();
+    if (now - lastSendAt >= PAUSE_NANOS) {
+      burstLeft = BURST_BYTES;
+    }
+    lastSendAt = now;
+    boolean hasWrites = hasRecentWrites && now - intervalStart <= INTERVAL_NANOS_MAX;
+    if (hasWrites && bytes > burstLeft) {
+      burstLeft = 0;
+      return false;
+    }
+    burstLeft = Math.max(0, burstLeft - bytes);
+    intervalBytes += bytes;
+    return true;
+  }
+
+  /** Counts bytes, and returns the nanoseconds after which they may be sent. Callers are served in their order. */
+  public synchronized long reserve(long bytes) {
+    long now = nanoClock.getAsLong();
+    long wait = Math.max(0, freeAt - now);
+    freeAt = now + wait + (long) (bytes / rate);
+    intervalBytes += bytes;
+    hasDelayed |= wait > 0;
+    delayNanos += wait;
+    return wait;
+  }
+
+  /** The total time that responses have waited. */
+  public synchronized Duration delay() {
+    return Duration.ofNanos(delayNanos);
+  }
+}

@@ -1,0 +1,134 @@
+package io.balsa.kv.server.port;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.http.HttpRoutes;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.MaintenanceGrpc;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.SnapshotRequest;
+import io.balsa.kv.proto.SnapshotResponse;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The client port holds back long responses while its pacer requires it. */
+final class PacedResponseTest {
+  private static final int MIB = 1 << 20;
+  private static final ByteString LONG_VALUE = randomBytes(8 * MIB);
+
+  /** Stands still during a test, so that the pacer remains active. */
+  private volatile long now;
+
+  private ListPacer pacer;
+  private ClientPort port;
+  private ManagedChannel channel;
+
+  private static ByteString randomBytes(int size) {
+    byte[] bytes = new byte[size];
+    new Random(1).nextBytes(bytes);
+    return ByteString.copyFrom(bytes);
+  }
+
+  private void open(long bytesPerSecond, int windowBytes) {
+    pacer = new ListPacer(bytesPerSecond, () -> now);
+    for (int write = 0; write < 4; write++) {
+      now += TimeUnit.MILLISECONDS.toNanos(50);
+      pacer.onWrite(1);
+    }
+    assertThat(pacer.trySendUnpaced(Long.MAX_VALUE)).isFalse();
+    ReservedPort socket =
+        ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+    Duration never = Duration.ofHours(1);
+    port =
+        ClientPort.serve(
+            List.of(socket),
+            new ClientPort.Settings(MIB, 100, never, never, never),
+            List.of(new Kv().bindService(), new Backup().bindService()),
+            new HttpRoutes(),
+            ClientLimits.ofHeap(ClientMemory.UNLIMITED, pacer, MIB));
+    channel =
+        NettyChannelBuilder.forAddress(socket.address())
+            .usePlaintext()
+            .flowControlWindow(windowBytes)
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .build();
+  }
+
+  @AfterEach
+  void close() {
+    channel.shutdownNow();
+    port.close();
+  }
+
+  private Future<RangeResponse> range(int bytes) {
+    return KVGrpc.newFutureStub(channel).range(RangeRequest.newBuilder().setLimit(bytes).build());
+  }
+
+  private static boolean hasValue(Future<RangeResponse> response, int bytes) throws Exception {
+    ByteString value = response.get(30, TimeUnit.SECONDS).getKvs(0).getValue();
+    return value.equals(LONG_VALUE.substring(0, bytes));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {64 << 10, MIB, 1 << 30})
+  void pacedResponsesArriveCompletely(int windowBytes) throws Exception {
+    open(8L << 30, windowBytes);
+    Future<RangeResponse> first = range(8 * MIB);
+    Future<RangeResponse> second = range(3 * MIB + 1);
+    assertThat(hasValue(first, 8 * MIB)).isTrue();
+    assertThat(hasValue(second, 3 * MIB + 1)).isTrue();
+    assertThat(pacer.delay()).isPositive();
+  }
+
+  @Test
+  void otherCallsOfTheConnectionOvertakePacedResponse() throws Exception {
+    open(1, 1 << 30);
+    Future<RangeResponse> paced = range(3 * MIB);
+    assertThat(hasValue(range(3 * MIB / 2), 3 * MIB / 2)).isTrue();
+    SnapshotResponse backup =
+        MaintenanceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .snapshot(SnapshotRequest.getDefaultInstance())
+            .next();
+    assertThat(backup.getBlob().size()).isEqualTo(LONG_VALUE.size());
+    assertThat(paced.isDone()).isFalse();
+    assertThat(paced.cancel(true)).isTrue();
+    assertThat(hasValue(range(1), 1)).isTrue();
+  }
+
+  /** Responds with as many bytes as the request's limit. */
+  private static final class Kv extends KVGrpc.KVImplBase {
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
+      ByteString value = LONG_VALUE.substring(0, (int) request.getLimit());
+      observer.onNext(
+          RangeResponse.newBuilder().addKvs(KeyValue.newBuilder().setValue(value)).build());
+      observer.onCompleted();
+    }
+  }
+
+  private static final class Backup extends MaintenanceGrpc.MaintenanceImplBase {
+    @Override
+    public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
+      observer.onNext(SnapshotResponse.newBuilder().setBlob(LONG_VALUE).build());
+      observer.onCompleted();
+    }
+  }
+}
