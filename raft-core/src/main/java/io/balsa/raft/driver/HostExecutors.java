@@ -83,10 +83,10 @@ final class HostExecutors {
         queue,
         threadsNamed("balsa-listener-", true),
         (task, pool) -> {
-          if (pool.isShutdown()) {
+          boolean isQueued = !pool.isShutdown() && queue.enqueue(task);
+          if (!isQueued || (pool.isShutdown() && pool.remove(task))) {
             throw new RejectedExecutionException("the host has stopped");
           }
-          queue.enqueue(task);
         });
   }
 
@@ -99,8 +99,8 @@ final class HostExecutors {
       return tryTransfer(task);
     }
 
-    void enqueue(Runnable task) {
-      boolean unused = super.offer(task); // The queue is unbounded.
+    boolean enqueue(Runnable task) {
+      return super.offer(task);
     }
   }
 
