@@ -2,7 +2,6 @@ package io.balsa.kv.state.rows;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which values a {@link VersionShard} keeps in its limited memory. Not thread-safe.
@@ -14,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 final class CachedValues {
   /** Marks a key whose next value is to be cached. Never stored. */
   static final Value WANTED = new Value();
+
+  /** Marks a key whose value wasn't admitted. Never stored. */
+  static final Value REJECTED = new Value();
 
   private static final int SMALL_BYTES_MAX = 2 << 10;
 
@@ -75,10 +77,10 @@ final class CachedValues {
     return pages.canGrow();
   }
 
-  /** Returns the handle of a new value; null if the value isn't admitted. */
-  @Nullable Value add(ByteString bytes) {
+  /** Returns the handle of a new value; {@link #REJECTED} if the value isn't admitted. */
+  Value add(ByteString bytes) {
     if (bytes.size() > valueBytesMax || !makeRoom(bytes.size())) {
-      return null;
+      return REJECTED;
     }
     Value value = new Value();
     store(value, bytes);

@@ -115,7 +115,8 @@ public final class VersionCache {
 
   /** Whether the key's value can probably be cached without evicting another one. */
   public boolean hasRoomFor(byte[] row) {
-    return shardOf(checksum(row)).isFilling();
+    int checksum = checksum(row);
+    return shardOf(checksum).hasRoomFor(row, checksum);
   }
 
   private static int checksum(byte[] row) {

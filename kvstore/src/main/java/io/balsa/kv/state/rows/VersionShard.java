@@ -131,8 +131,10 @@ final class VersionShard {
     }
   }
 
-  synchronized boolean isFilling() {
-    return cachedValues.isFilling();
+  synchronized boolean hasRoomFor(byte[] row, int checksum) {
+    int slot = find(row, checksum);
+    return cachedValues.isFilling()
+        && (slot < 0 ? row.length <= KEY_BYTES_MAX : values[slot] != CachedValues.REJECTED);
   }
 
   private VersionRow versionIn(int slot, @Nullable ByteString value) {

@@ -73,6 +73,16 @@ final class CachedValuesTest {
     assertThat(cache.read(row("a"), revision)).isEqualTo(next);
   }
 
+  /** The store's own cache must then keep them. */
+  @Test
+  void cacheHasNoRoomForLongKeysAndRejectedValues() {
+    VersionRow huge = nextVersion(MIB);
+    assertThat(cache.hasRoomFor(row("a"))).isTrue();
+    cache.offer(row("a"), huge, huge.knownValue(), revision);
+    assertThat(cache.hasRoomFor(row("a"))).isFalse();
+    assertThat(cache.hasRoomFor(row("b".repeat(300)))).isFalse();
+  }
+
   @Test
   void cycleThatDoesNotFitIsPartlyCached() {
     for (int cycle = 0; cycle < 5; cycle++) {
