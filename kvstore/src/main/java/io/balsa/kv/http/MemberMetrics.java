@@ -277,6 +277,10 @@ public final class MemberMetrics {
         "balsa_long_reads_paced_seconds_total",
         "Time that long responses were held back to protect the latency of writes.",
         () -> pacer.delay().toNanos() / 1e9);
+    gauge(
+        "balsa_long_reads_paced_bytes_per_second",
+        "The bandwidth that long responses share while they are held back.",
+        pacer::bytesPerSecond);
   }
 
   private void ofBudgets(

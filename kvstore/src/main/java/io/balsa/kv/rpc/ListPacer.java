@@ -99,7 +99,7 @@ public final class ListPacer {
     boolean isBaseline = hasDelayed ? rate == rateMin : intervalBytes <= rateMin * elapsedNanos;
     if (latencyNanos > LATENCY_FACTOR_MAX * baselineNanos && intervalBytes > 0) {
       rate = Math.max(rateMin, rate / 2);
-    } else if (hasDelayed) {
+    } else if (hasDelayed && intervalBytes >= rate * elapsedNanos / 2) {
       rate *= GROWTH;
     }
     if (isBaseline || latencyNanos < baselineNanos) {
@@ -133,6 +133,16 @@ public final class ListPacer {
     hasDelayed |= wait > 0;
     delayNanos += wait;
     return wait;
+  }
+
+  /** Returns reserved bytes that won't be sent, so that later callers needn't wait for them. */
+  public synchronized void release(long bytes) {
+    freeAt -= (long) (bytes / rate);
+  }
+
+  /** The bandwidth that paced responses currently share. */
+  public synchronized double bytesPerSecond() {
+    return rate * 1e9;
   }
 
   /** The total time that responses have waited. */

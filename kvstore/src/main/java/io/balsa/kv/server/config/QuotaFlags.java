@@ -27,11 +27,7 @@ final class QuotaFlags {
   /** @throws UsageException if a flag has an invalid value */
   static QuotaSettings parse(Flags flags) {
     Map<ByteString, Long> quotas = new HashMap<>();
-    limits(
-            flags,
-            QUOTAS,
-            "PREFIX=SIZE, as in /registry/events/=500MiB",
-            text -> bytes(QUOTAS, text))
+    limits(flags, QUOTAS, "PREFIX=SIZE, as in /registry/events/=500MiB", QuotaFlags::bytes)
         .forEach((prefix, bytes) -> quotas.put(ByteString.copyFromUtf8(prefix), bytes));
     return new QuotaSettings(
         limits(flags, RATES, "NAME=CALLS, as in backup=100", QuotaFlags::rate),
@@ -44,11 +40,18 @@ final class QuotaFlags {
     if (text.isEmpty()) {
       return ListPacer.defaultBytesPerSecondMin();
     }
-    long bytes = text.equals("unlimited") ? QuotaSettings.UNLIMITED : bytes(LISTS, text);
-    if (bytes < LIST_BYTES_MIN) {
-      throw new UsageException("--" + LISTS + " must be at least 1MiB, or unlimited, not " + text);
+    if (text.equals("unlimited")) {
+      return QuotaSettings.UNLIMITED;
     }
-    return bytes;
+    if (!SIZE.matcher(text).matches() || bytes(text) < LIST_BYTES_MIN) {
+      throw new UsageException(
+          "--"
+              + LISTS
+              + ": '"
+              + text
+              + "' must be a size of at least 1MiB, as in 200MiB, or unlimited to disable pacing");
+    }
+    return bytes(text);
   }
 
   private static Map<String, Long> limits(
@@ -90,12 +93,12 @@ final class QuotaFlags {
     return Long.parseLong(text);
   }
 
-  private static long bytes(String flag, String text) {
+  private static long bytes(String text) {
     Matcher size = SIZE.matcher(text);
     if (!size.matches()) {
       throw new UsageException(
           "--"
-              + flag
+              + QUOTAS
               + ": '"
               + text
               + "' must be a positive whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");

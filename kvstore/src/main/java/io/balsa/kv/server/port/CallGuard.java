@@ -46,8 +46,8 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.limits = limits;
     this.calls = calls;
     this.requests = new RequestGate(this, handler, grpc, limits);
-    this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
     this.pacing = PacedFlowController.install(handler, limits.pacer());
+    this.responses = new ResponseMonitor(this, handler, pacing, limits.memory().responses());
   }
 
   static void install(Http2ConnectionHandler handler, ClientLimits limits, OpenCalls calls) {

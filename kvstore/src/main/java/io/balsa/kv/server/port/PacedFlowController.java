@@ -6,9 +6,9 @@ import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.HashMap;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +31,14 @@ final class PacedFlowController extends ForwardingFlowController {
   private final ListPacer pacer;
   private final Http2Connection.PropertyKey exemptKey;
 
-  /** The open streams that have had a large part. */
-  private final Map<Http2Stream, LongResponse> responses = new HashMap<>();
+  /** The open streams that have had a large part, in the order in which they receive pieces. */
+  private final Map<Http2Stream, LongResponse> responses = new LinkedHashMap<>();
+
+  /** A connection waits for one piece at a time, so that all connections receive the same bandwidth. */
+  private @Nullable Piece awaited;
+
+  /** A part of a stream's window that Netty receives when the timer expires. */
+  private record Piece(LongResponse response, int bytes, Future<?> timer) {}
 
   private PacedFlowController(Http2ConnectionHandler handler, ListPacer pacer) {
     super(handler.connection().remote().flowController());
@@ -50,9 +56,7 @@ final class PacedFlowController extends ForwardingFlowController {
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                if (!controller.responses.isEmpty()) {
-                  controller.responses.remove(stream);
-                }
+                controller.onClosed(stream);
               }
             });
     return controller;
@@ -71,8 +75,6 @@ final class PacedFlowController extends ForwardingFlowController {
     /** The part of the client's window that Netty doesn't know. */
     private long withheld;
 
-    private boolean awaitsPiece;
-
     LongResponse(Http2Stream stream) {
       this.stream = stream;
     }
@@ -81,34 +83,14 @@ final class PacedFlowController extends ForwardingFlowController {
       bytes += partBytes;
       if (!isPaced && bytes > UNPACED_BYTES && !pacer.trySendUnpaced(partBytes)) {
         isPaced = true;
-        long unused = pacer.reserve(UNPACED_BYTES); // The rest waits longer instead.
         pass(-Math.max(0, delegate.windowSize(stream)));
       }
     }
 
-    /** Passes the next piece of the window to Netty, now or later, if Netty is about to need it. */
-    void requestPiece() {
-      if (awaitsPiece
-          || withheld == 0
-          || !delegate.hasFlowControlled(stream)
-          || delegate.windowSize(stream) >= PIECE_BYTES) {
-        return;
-      }
-      int piece = (int) Math.min(withheld, PIECE_BYTES);
-      long waitNanos = pacer.trySendUnpaced(piece) ? 0 : pacer.reserve(piece);
-      awaitsPiece = true;
-      var unused =
-          channelHandlerContext()
-              .executor()
-              .schedule(() -> sendPiece(piece), waitNanos, TimeUnit.NANOSECONDS);
-    }
-
-    private void sendPiece(int piece) {
-      awaitsPiece = false;
-      if (responses.containsKey(stream)) {
-        pass(piece);
-        handler.flush(channelHandlerContext());
-      }
+    boolean needsPiece() {
+      return withheld > 0
+          && delegate.hasFlowControlled(stream)
+          && delegate.windowSize(stream) < PIECE_BYTES;
     }
 
     private void pass(int window) {
@@ -125,9 +107,46 @@ final class PacedFlowController extends ForwardingFlowController {
     return responses.isEmpty() ? null : responses.get(stream);
   }
 
-  private void requestPieces() {
-    if (!responses.isEmpty()) {
-      List.copyOf(responses.values()).forEach(LongResponse::requestPiece);
+  /** Whether the stream waits for the pacer, and not for its client. */
+  boolean isHeldBack(Http2Stream stream) {
+    LongResponse response = responseOf(stream);
+    return response != null && response.needsPiece();
+  }
+
+  private void requestNextPiece() {
+    if (awaited == null && !responses.isEmpty()) {
+      responses.values().stream()
+          .filter(LongResponse::needsPiece)
+          .findFirst()
+          .ifPresent(this::requestPiece);
+    }
+  }
+
+  private void requestPiece(LongResponse response) {
+    responses.remove(response.stream);
+    responses.put(response.stream, response);
+    int bytes = (int) Math.min(response.withheld, PIECE_BYTES);
+    long waitNanos = pacer.trySendUnpaced(bytes) ? 0 : pacer.reserve(bytes);
+    Runnable send =
+        () -> {
+          awaited = null;
+          response.pass(bytes);
+          handler.flush(channelHandlerContext());
+        };
+    Future<?> timer =
+        channelHandlerContext().executor().schedule(send, waitNanos, TimeUnit.NANOSECONDS);
+    awaited = new Piece(response, bytes, timer);
+  }
+
+  /** A cancelled call must neither delay others nor keep its response in memory through the timer. */
+  private void onClosed(Http2Stream stream) {
+    LongResponse closed = responses.isEmpty() ? null : responses.remove(stream);
+    Piece piece = awaited;
+    if (piece != null && piece.response == closed) {
+      awaited = null;
+      piece.timer.cancel(false);
+      pacer.release(piece.bytes);
+      requestNextPiece();
     }
   }
 
@@ -160,12 +179,12 @@ final class PacedFlowController extends ForwardingFlowController {
   @Override
   public void writePendingBytes() throws Http2Exception {
     delegate.writePendingBytes();
-    requestPieces();
+    requestNextPiece();
   }
 
   @Override
   public void channelWritabilityChanged() throws Http2Exception {
     delegate.channelWritabilityChanged();
-    requestPieces();
+    requestNextPiece();
   }
 }

@@ -24,6 +24,7 @@ final class ResponseMonitor {
 
   private final CallGuard guard;
   private final Http2ConnectionHandler connection;
+  private final PacedFlowController pacing;
   private final MemoryBudget budget;
   private final Http2Connection.PropertyKey key;
 
@@ -35,7 +36,12 @@ final class ResponseMonitor {
     private int stalledChecks;
   }
 
-  ResponseMonitor(CallGuard guard, Http2ConnectionHandler connection, MemoryBudget budget) {
+  ResponseMonitor(
+      CallGuard guard,
+      Http2ConnectionHandler connection,
+      PacedFlowController pacing,
+      MemoryBudget budget) {
+    this.pacing = pacing;
     this.guard = guard;
     this.connection = connection;
     this.budget = budget;
@@ -61,7 +67,7 @@ final class ResponseMonitor {
         .connection()
         .forEachActiveStream(
             stream -> {
-              if (flow.hasFlowControlled(stream)) {
+              if (flow.hasFlowControlled(stream) && !pacing.isHeldBack(stream)) {
                 unread.add(stream);
               } else {
                 stream.removeProperty(key);

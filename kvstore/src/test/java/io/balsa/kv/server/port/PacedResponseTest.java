@@ -16,11 +16,13 @@ import io.balsa.kv.rpc.ListPacer;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -35,6 +37,9 @@ final class PacedResponseTest {
 
   /** Stands still during a test, so that the pacer remains active. */
   private volatile long now;
+
+  /** The calls with long responses. */
+  private final List<WeakReference<Object>> answered = new CopyOnWriteArrayList<>();
 
   private ListPacer pacer;
   private ClientPort port;
@@ -113,11 +118,47 @@ final class PacedResponseTest {
     assertThat(hasValue(range(1), 1)).isTrue();
   }
 
+  @Test
+  void cancelledCallsLeaveNeitherDebtNorMemoryBehind() throws Exception {
+    open(1, 1 << 30);
+    assertThat(pacer.reserve(10_000)).isZero(); // Now even the first piece must wait.
+    long waitBefore = pacer.reserve(0);
+    for (int call = 0; call < 3; call++) {
+      Future<RangeResponse> paced = range(3 * MIB);
+      assertThat(hasValue(range(1), 1)).isTrue();
+      assertThat(paced.cancel(true)).isTrue();
+      assertThat(hasValue(range(1), 1)).isTrue();
+    }
+    assertThat(pacer.reserve(0)).isEqualTo(waitBefore);
+    for (int attempt = 0; attempt < 5 && isAnyCallInMemory(); attempt++) {
+      System.gc();
+    }
+    assertThat(isAnyCallInMemory()).isFalse();
+  }
+
+  private boolean isAnyCallInMemory() {
+    return answered.stream().anyMatch(observer -> observer.get() != null);
+  }
+
+  @Test
+  void parallelListsOfOneConnectionWaitForOnePieceAtATime() throws Exception {
+    open(1, 1 << 30);
+    assertThat(pacer.reserve(10_000)).isZero();
+    List<Future<RangeResponse>> paced = List.of(range(3 * MIB), range(3 * MIB), range(3 * MIB));
+    assertThat(hasValue(range(1), 1)).isTrue();
+    assertThat(paced).noneMatch(Future::isDone);
+    assertThat(Duration.ofNanos(pacer.reserve(0)).toSeconds())
+        .isLessThanOrEqualTo(10_000 + (256 << 10));
+  }
+
   /** Responds with as many bytes as the request's limit. */
-  private static final class Kv extends KVGrpc.KVImplBase {
+  private final class Kv extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
       ByteString value = LONG_VALUE.substring(0, (int) request.getLimit());
+      if (value.size() > MIB) {
+        answered.add(new WeakReference<>(observer));
+      }
       observer.onNext(
           RangeResponse.newBuilder().addKvs(KeyValue.newBuilder().setValue(value)).build());
       observer.onCompleted();
