@@ -29,7 +29,7 @@ final class HostExecutorsTest {
       Thread thread =
           CompletableFuture.supplyAsync(Thread::currentThread, executors.listeners()).join();
       threads.add(thread);
-      while (thread.getState() == Thread.State.RUNNABLE) {
+      while (thread.getState() != Thread.State.TIMED_WAITING) {
         Thread.onSpinWait();
       }
     }

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client port holds back long responses while its pacer requires it. */
+@SuppressWarnings("NullAway.Init") // Each test calls open() with its own settings.
 final class PacedResponseTest {
   private static final int MIB = 1 << 20;
   private static final ByteString LONG_VALUE = randomBytes(8 * MIB);

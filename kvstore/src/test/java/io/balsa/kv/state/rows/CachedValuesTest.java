@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +37,12 @@ final class CachedValuesTest {
     return new VersionRow(new HistoryPosition(revision, 0), 2, 1, 0, ByteString.copyFrom(value));
   }
 
+  private static ByteString valueOf(VersionRow version) {
+    return Objects.requireNonNull(version.knownValue());
+  }
+
   private @Nullable ByteString put(String key, VersionRow version) {
-    return cache.onPut(row(key), version, version.knownValue());
+    return cache.onPut(row(key), version, valueOf(version));
   }
 
   /** Writes each key once for a watcher with previous values. Returns the number of previous values that were cached. */
@@ -48,7 +53,7 @@ final class CachedValuesTest {
       if (put(prefix + key, version) != null) {
         hits++;
       } else {
-        cache.keep(row(prefix + key), version.position(), version.knownValue());
+        cache.keep(row(prefix + key), version.position(), valueOf(version));
       }
     }
     return hits;
@@ -66,7 +71,7 @@ final class CachedValuesTest {
     VersionRow outdated = nextVersion(10);
     put("a", outdated);
     put("a", nextVersion(10));
-    cache.keep(row("a"), outdated.position(), outdated.knownValue());
+    cache.keep(row("a"), outdated.position(), valueOf(outdated));
     assertThat(cache.read(row("a"), revision)).isNull();
     VersionRow next = nextVersion(10);
     assertThat(put("a", next)).isNull();
@@ -78,7 +83,7 @@ final class CachedValuesTest {
   void cacheHasNoRoomForLongKeysAndRejectedValues() {
     VersionRow huge = nextVersion(MIB);
     assertThat(cache.hasRoomFor(row("a"))).isTrue();
-    cache.offer(row("a"), huge, huge.knownValue(), revision);
+    cache.offer(row("a"), huge, valueOf(huge), revision);
     assertThat(cache.hasRoomFor(row("a"))).isFalse();
     assertThat(cache.hasRoomFor(row("b".repeat(300)))).isFalse();
   }
