@@ -19,10 +19,10 @@ public final class ListPacer {
   /** After a pause, this amount is sent without a limit, so that a starting client isn't delayed. */
   static final long BURST_BYTES = 128 * MIB;
 
-  static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The rate changes after each interval. An interval lasts at least this long and contains a few writes. */
-  static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int INTERVAL_WRITES_MIN = 4;
 

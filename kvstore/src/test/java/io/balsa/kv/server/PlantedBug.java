@@ -110,6 +110,11 @@ enum PlantedBug implements MemberComponents {
       return events.readVersion(position);
     }
 
+    @Override
+    public void keepValue(KeyValue written, int sub) {
+      events.keepValue(written, sub);
+    }
+
     /** Hides the compaction, so that watches from compacted revisions are accepted. */
     @Override
     public long compactedRevision() {

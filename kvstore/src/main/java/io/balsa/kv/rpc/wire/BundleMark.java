@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 
 /**
- * The first bytes of a {@link MessageBundle}: a zero, which never starts a Protobuf message, and 16 random bytes per
+ * The first bytes of a {@link MessageBundle}, and of a placeholder of {@link DeferredMessages}:
+ * a zero, which never starts a Protobuf message, and 16 random bytes per
  * process. Clients never receive the mark, so they can't store a value that looks like a bundle.
  */
 final class BundleMark {

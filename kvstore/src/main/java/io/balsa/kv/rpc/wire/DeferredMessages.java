@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeferredMessages {
   /** Shorter messages are copied. */
-  public static final int BYTES_MIN = 2 << 20;
+  private static final int BYTES_MIN = 2 << 20;
 
   /** Connections that can replace placeholders have this attribute. */
   public static final Attributes.Key<DeferredMessages> OF_CONNECTION =

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the {@link ClientLimits} to the calls of a gRPC connection: refuses calls above the limit, delays large
- * requests, paces long responses, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC. Runs on the connection's
- * event loop.
+ * requests, paces long responses, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC.
+ * Runs on the connection's event loop.
  */
 final class CallGuard extends Http2FrameListenerDecorator {
   private static final AsciiString KV_SERVICE = AsciiString.of("/" + KVGrpc.SERVICE_NAME + "/");

@@ -22,7 +22,7 @@ final class PacedFlowController extends ForwardingFlowController {
   private static final int PART_BYTES_MIN = 128 << 10;
 
   /** Shorter responses are never delayed. With the default limits, this includes all reads of single keys. */
-  static final int UNPACED_BYTES = 2 << 20;
+  private static final int UNPACED_BYTES = 2 << 20;
 
   /** Sending a piece takes a fraction of a millisecond, during which other calls may have to wait. */
   private static final int PIECE_BYTES = 256 << 10;

@@ -20,7 +20,8 @@ record EventLink(
   /** @param event an indexed event must contain its key */
   static EventLink of(HistoryPosition position, EventRow event) {
     // A copy, because the key may share its array with a large value.
-    ByteString key = event.isIndexed() ? ByteString.copyFrom(event.key().toByteArray()) : null;
+    ByteString key =
+        event.isIndexed() ? ByteString.copyFrom(event.key().asReadOnlyByteBuffer()) : null;
     return new EventLink(position, event.prev(), event.isDelete(), key);
   }
 

@@ -42,5 +42,5 @@ public interface EventSource {
    * @param written the version that an event has written
    * @param sub the index of its event within the revision
    */
-  default void keepValue(KeyValue written, int sub) {}
+  void keepValue(KeyValue written, int sub);
 }

@@ -65,7 +65,8 @@ final class RemainingCounts {
     }
     checkpoints.total = total;
     // A copy, because the key may be part of a large request.
-    ListId copy = new ListId(list.revision(), ByteString.copyFrom(list.end().toByteArray()));
+    ListId copy =
+        new ListId(list.revision(), ByteString.copyFrom(list.end().asReadOnlyByteBuffer()));
     synchronized (this) {
       lists.put(copy, checkpoints);
       if (lists.size() > LISTS_MAX) {
