@@ -19,7 +19,6 @@ import org.slf4j.LoggerFactory;
  * process would keep all pages of its executable that were needed only for the start.
  */
 final class MemoryTrimmer implements Runnable {
-  private static final Logger log = LoggerFactory.getLogger(MemoryTrimmer.class);
   private static final Path MAPPINGS = Path.of("/proc/self/smaps");
 
   private static final long PERIOD_SECONDS = 2;
@@ -84,6 +83,9 @@ final class MemoryTrimmer implements Runnable {
   }
 
   private static void releasePages() {
+    // Not a static field: a logger that is created before the flags are parsed disables the
+    // server's log.
+    Logger log = LoggerFactory.getLogger(MemoryTrimmer.class);
     try {
       for (FileMapping mapping : FileMapping.unchanged(Files.readAllLines(MAPPINGS))) {
         int failed =
