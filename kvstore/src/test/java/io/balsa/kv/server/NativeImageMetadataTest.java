@@ -3,9 +3,11 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.Message;
 import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine.Command;
+import picocli.CommandLine;
 
 /**
  * The types that the native executable accesses by reflection. GraalVM ignores names that don't exist, and omits whatever
@@ -31,24 +33,47 @@ final class NativeImageMetadataTest {
         .allSatisfy(name -> assertThat(load(name)).isNotNull());
   }
 
-  /** The JSON gateway reads and writes all messages of the API, and balsactl consists of picocli's commands. */
+  /** The JSON gateway reads and writes all messages of the API. */
   @Test
-  void messagesAndCommandsAreListed() throws IOException {
+  void messagesAreListed() throws IOException {
     assertThat(listed().toList())
         .containsAll(names("io/balsa/kv/proto", 1, Message.class::isAssignableFrom))
         .containsAll(names("io/balsa/kv/proto/admin", 1, Message.class::isAssignableFrom))
         .containsAll(names("io/balsa/kv/proto/election", 1, Message.class::isAssignableFrom))
-        .containsAll(names("io/balsa/kv/proto/lock", 1, Message.class::isAssignableFrom))
-        .containsAll(names("io/balsa/kv/ctl", 5, type -> type.isAnnotationPresent(Command.class)));
+        .containsAll(names("io/balsa/kv/proto/lock", 1, Message.class::isAssignableFrom));
+  }
+
+  /** picocli creates commands and groups of options, sets their fields and calls their methods. */
+  @Test
+  void typesWithOptionsAreListedWithAllMembers() throws IOException {
+    List<String> members =
+        List.of("allDeclaredConstructors", "allDeclaredFields", "allDeclaredMethods");
+    assertThat(listed(type -> type.keySet().containsAll(members)).toList())
+        .containsAll(names("io/balsa/kv/ctl", 5, NativeImageMetadataTest::hasOptions));
+  }
+
+  private static boolean hasOptions(Class<?> type) {
+    return Stream.of(
+            new AnnotatedElement[] {type}, type.getDeclaredFields(), type.getDeclaredMethods())
+        .<AnnotatedElement>flatMap(Stream::of)
+        .flatMap(element -> Stream.of(element.getDeclaredAnnotations()))
+        .anyMatch(
+            annotation -> annotation.annotationType().getDeclaringClass() == CommandLine.class);
   }
 
   private static Stream<String> listed() throws IOException {
+    return listed(type -> true);
+  }
+
+  private static Stream<String> listed(Predicate<JsonObject> condition) throws IOException {
     Iterable<JsonElement> types =
         JsonParser.parseString(Files.readString(METADATA))
             .getAsJsonObject()
             .getAsJsonArray("reflection");
     return StreamSupport.stream(types.spliterator(), false)
-        .map(type -> type.getAsJsonObject().get("type").getAsString());
+        .map(JsonElement::getAsJsonObject)
+        .filter(condition)
+        .map(type -> type.get("type").getAsString());
   }
 
   private static List<String> names(String packagePath, int depth, Predicate<Class<?>> condition)

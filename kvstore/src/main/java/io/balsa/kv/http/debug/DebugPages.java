@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import javax.management.InstanceNotFoundException;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.slf4j.Logger;
@@ -57,6 +58,8 @@ public final class DebugPages {
                   new Object[] {new String[] {"-l"}},
                   new String[] {String[].class.getName()});
       exchange.respond(HttpReply.text(HttpResponseStatus.OK, String.valueOf(dump)));
+    } catch (InstanceNotFoundException notHotSpot) {
+      exchange.respond(HttpReply.text(HttpResponseStatus.OK, stacks()));
     } catch (JMException e) {
       log.error("can't dump the threads", e);
       exchange.respond(
@@ -64,5 +67,21 @@ public final class DebugPages {
               HttpResponseStatus.INTERNAL_SERVER_ERROR,
               "this JVM can't dump its threads: " + e + "\n"));
     }
+  }
+
+  /** Returns the stacks of all threads without their locks, which the native executable doesn't report. */
+  private static String stacks() {
+    StringBuilder text = new StringBuilder();
+    Thread.getAllStackTraces()
+        .forEach(
+            (thread, frames) -> {
+              text.append('"').append(thread.getName()).append("\"\n");
+              text.append("   java.lang.Thread.State: ").append(thread.getState()).append('\n');
+              for (StackTraceElement frame : frames) {
+                text.append("\tat ").append(frame).append('\n');
+              }
+              text.append('\n');
+            });
+    return text.toString();
   }
 }

@@ -48,7 +48,9 @@ final class FlightRecorderPage implements HttpHandler {
               HttpResponseStatus.BAD_REQUEST, "seconds must be from 1 to " + SECONDS_MAX + "\n"));
     } else if (!FlightRecorder.isAvailable()) {
       exchange.respond(
-          HttpReply.text(HttpResponseStatus.NOT_IMPLEMENTED, "this JVM has no Flight Recorder\n"));
+          HttpReply.text(
+              HttpResponseStatus.NOT_IMPLEMENTED,
+              "this Java runtime or native package has no Flight Recorder\n"));
     } else if (isBusy.compareAndSet(false, true)) {
       DebugPages.onThread(threads, exchange, () -> record(exchange, seconds));
     } else {
