@@ -54,7 +54,7 @@ record ApplyFailure(GroupId group, StateMachine<?> stateMachine, Throwable cause
         + SkippedEntries.format(group, failed);
   }
 
-  /** Returns whether the state machine uses the default {@code applyAll}, which applies commands one by one. */
+  /** Returns whether the state machine is known to use the default {@code applyAll}, which applies commands one by one. */
   private boolean appliesOneByOne() {
     try {
       return stateMachine
@@ -63,7 +63,7 @@ record ApplyFailure(GroupId group, StateMachine<?> stateMachine, Throwable cause
           .getDeclaringClass()
           .equals(StateMachine.class);
     } catch (NoSuchMethodException e) {
-      throw new AssertionError("every state machine has this method", e);
+      return false; // A native image knows only the methods that were registered for reflection.
     }
   }
 }
