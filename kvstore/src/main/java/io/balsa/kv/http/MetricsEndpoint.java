@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,8 +46,7 @@ public final class MetricsEndpoint implements HttpHandler {
   private HttpReply scrape(HttpExchange exchange) {
     ByteBuf body = exchange.alloc().buffer();
     try (ByteBufOutputStream out = new ByteBufOutputStream(body)) {
-      ExpositionFormatWriter format =
-          formats.findWriter(exchange.headers().get(HttpHeaderNames.ACCEPT));
+      ExpositionFormatWriter format = formatFor(exchange.headers().get(HttpHeaderNames.ACCEPT));
       format.write(out, collect(exchange.parameters().getOrDefault("name[]", List.of())));
       if (format instanceof PrometheusTextFormatWriter) {
         removeZeroFractions(body);
@@ -57,6 +57,12 @@ public final class MetricsEndpoint implements HttpHandler {
       log.error("can't collect metrics", e);
       return HttpReply.text(HttpResponseStatus.INTERNAL_SERVER_ERROR, "internal error\n");
     }
+  }
+
+  /** Prometheus can prefer its protobuf format, whose library isn't included, but it always accepts text. */
+  private ExpositionFormatWriter formatFor(@Nullable String accepted) {
+    ExpositionFormatWriter preferred = formats.findWriter(accepted);
+    return preferred.isAvailable() ? preferred : formats.getPrometheusTextFormatWriter();
   }
 
   /** Changes values such as {@code 1.0} to {@code 1}, as in etcd, because scripts parse them as whole numbers. */

@@ -342,6 +342,20 @@ final class JsonGatewayTest {
         .endsWith("# EOF\n");
   }
 
+  /** Prometheus sends this header if it scrapes native histograms. */
+  @Test
+  void metricsAreTextIfProtobufIsPreferred() throws Exception {
+    String accepted =
+        "application/vnd.google.protobuf;proto=io.prometheus.client.MetricFamily;encoding=delimited;q=0.6,"
+            + "text/plain;version=0.0.4;q=0.3";
+    HttpResponse<String> metrics =
+        http.send(
+            request("/metrics").header("Accept", accepted).build(),
+            HttpResponse.BodyHandlers.ofString());
+    assertThat(metrics.body()).contains("etcd_server_has_leader 1");
+    assertThat(metrics.headers().firstValue("Content-Type").orElseThrow()).startsWith("text/plain");
+  }
+
   /** Scripts compare the lines as text. */
   @Test
   void metricsContainWholeNumbersWithoutFraction() throws Exception {
