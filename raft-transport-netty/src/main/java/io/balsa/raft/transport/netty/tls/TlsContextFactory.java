@@ -25,12 +25,14 @@ import java.security.Signature;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -57,7 +59,8 @@ final class TlsContextFactory {
   /** Returns the TLS implementation. The first call loads the native library, which can take a tenth of a second. */
   SslProvider provider() {
     SslProvider provider =
-        settings.provider.orElse(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK);
+        settings.provider.orElseGet(
+            () -> OpenSsl.isAvailable() && !hasEdDsaKey() ? SslProvider.OPENSSL : SslProvider.JDK);
     if (provider != SslProvider.JDK && !OpenSsl.isAvailable()) {
       throw new InvalidConfigException(
           "the native TLS library can't be loaded; add netty-tcnative-boringssl-static for this"
@@ -65,6 +68,18 @@ final class TlsContextFactory {
               + OpenSsl.unavailabilityCause());
     }
     return provider;
+  }
+
+  /** With BoringSSL, Netty accepts such keys, but all handshakes fail. A CA with such a key suggests that peers have one. */
+  private boolean hasEdDsaKey() {
+    return Stream.of(
+            settings.serverKey.map(KeyFiles::certificateChain),
+            settings.clientKey.map(KeyFiles::certificateChain),
+            settings.trustedAuthorities)
+        .flatMap(Optional::stream)
+        .distinct()
+        .flatMap(path -> file(path).certificates().stream())
+        .anyMatch(certificate -> certificate.getPublicKey() instanceof EdECKey);
   }
 
   /** Parses the files that don't belong to a key, so that errors are found before a connection needs the files. */

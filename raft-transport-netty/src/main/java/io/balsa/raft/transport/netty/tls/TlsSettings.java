@@ -192,7 +192,10 @@ public final class TlsSettings {
       return this;
     }
 
-    /** Sets the implementation. The default is BoringSSL if its native library can be loaded, and the JDK otherwise. */
+    /**
+     * Sets the implementation. The default is BoringSSL if its native library can be loaded and none of the configured
+     * certificates has an EdDSA key, and the JDK otherwise.
+     */
     public Builder provider(SslProvider implementation) {
       provider = implementation;
       return this;

@@ -115,6 +115,19 @@ final class ReloadingTlsTest {
         "has no certificate from the CAs that this host trusts");
   }
 
+  @Test
+  void hostsWithEd25519KeysAuthenticateEachOther() throws Exception {
+    Issued edwards =
+        authority.issue(
+            "n2",
+            builder -> builder.algorithm(CertificateBuilder.Algorithm.ed25519).addSanDnsName("n2"));
+    ReloadingTls tls = load(authority.settings(edwards).applicationProtocols(List.of("h2")));
+    TlsHandshake handshake = new TlsHandshake(tls, tls, "n2");
+    assertThat(handshake.serverFailure()).isEmpty();
+    assertThat(handshake.clientFailure()).isEmpty();
+    assertThat(handshake.applicationProtocol()).isEqualTo("h2");
+  }
+
   private static void assertRefused(
       TlsContexts server, TlsSettings.Builder client, String... reasons) {
     TlsHandshake handshake = new TlsHandshake(load(client), server, "n1");
