@@ -89,9 +89,9 @@ public record MvccReader(
   public VersionCursor latest(ByteString key, ByteString end, Direction direction) {
     if (end.isEmpty()) {
       VersionRow cached = isApplying ? null : cache.read(Tables.latest(key), revision);
-      return cached != null
+      return cached != null && cached.knownValue() != null
           ? new PointCursor(key, cached, this::value)
-          : new PointCursor(key, latest(key), this::valueInDemand);
+          : new PointCursor(key, cached != null ? cached : latest(key), this::valueInDemand);
     }
     Span span = Tables.latest(key, end);
     return new LatestCursor(this, rows.cursor(span.fromKey(), span.toKey(), direction));

@@ -85,7 +85,10 @@ public final class VersionCache {
 
   // ---- Readers of published states
 
-  /** Returns a key's version at a published revision with its value; null if either isn't cached. */
+  /**
+   * Returns a key's version at a published revision; null if the key's row must be read. The version lacks its value only
+   * if the value is neither cached nor part of that row.
+   */
   public @Nullable VersionRow read(byte[] row, long revision) {
     int checksum = checksum(row);
     return shardOf(checksum).read(row, checksum, revision);

@@ -26,6 +26,9 @@ final class VersionShard {
 
   private static final int FIELDS = 5;
 
+  /** Marks a version whose row contains no value, so that reading this row would reveal nothing new. */
+  private static final long IN_HISTORY = 1L << Integer.SIZE;
+
   private final int slotsMax;
   private final CachedValues cachedValues;
 
@@ -37,7 +40,7 @@ final class VersionShard {
 
   /**
    * The version in each slot, as five numbers: revision, sub-revision, create revision, version, lease. The create
-   * revision is 0 if the key doesn't exist.
+   * revision is 0 if the key doesn't exist. The sub-revision includes the flag {@link #IN_HISTORY}.
    */
   private long[] fields = new long[SLOTS_MIN * FIELDS];
 
@@ -108,7 +111,8 @@ final class VersionShard {
       return null;
     }
     ByteString value = valueIn(slot);
-    return value == null ? null : versionIn(slot, value);
+    boolean isUseful = value != null || (fields[slot * FIELDS + 1] & IN_HISTORY) != 0;
+    return isUseful ? versionIn(slot, value) : null;
   }
 
   synchronized @Nullable ByteString value(byte[] row, int checksum, HistoryPosition position) {
@@ -146,7 +150,9 @@ final class VersionShard {
   private void setVersion(int slot, VersionRow version) {
     int field = slot * FIELDS;
     fields[field] = version.position().revision();
-    fields[field + 1] = version.position().sub();
+    boolean isInHistory = version.create() != 0 && version.knownValue() == null;
+    fields[field + 1] =
+        Integer.toUnsignedLong(version.position().sub()) | (isInHistory ? IN_HISTORY : 0);
     fields[field + 2] = version.create();
     fields[field + 3] = version.version();
     fields[field + 4] = version.lease();
@@ -154,7 +160,7 @@ final class VersionShard {
 
   private boolean isAt(int slot, HistoryPosition position) {
     int field = slot * FIELDS;
-    return fields[field] == position.revision() && fields[field + 1] == position.sub();
+    return fields[field] == position.revision() && (int) fields[field + 1] == position.sub();
   }
 
   private boolean hasValue(int slot) {

@@ -67,6 +67,21 @@ final class CachedValuesTest {
   }
 
   @Test
+  void versionOfALargeValueIsReadWithoutTheValue() {
+    ByteString value = ByteString.copyFrom(new byte[POD_BYTES]);
+    VersionRow version = VersionRow.of(new HistoryPosition(7, 3), 2, 1, 9, value);
+    cache.onPut(row("a"), version, value);
+    assertThat(cache.read(row("a"), 7)).isEqualTo(version);
+    assertThat(cache.read(row("a"), 6)).isNull();
+
+    cache.keep(row("a"), version.position(), value);
+    assertThat(cache.value(row("a"), version.position())).isEqualTo(value);
+
+    cache.onDelete(row("a"), new HistoryPosition(8, 0));
+    assertThat(cache.read(row("a"), 8)).isNull();
+  }
+
+  @Test
   void nextValueIsKeptIfTheRequestedOneIsOutdated() {
     VersionRow outdated = nextVersion(10);
     put("a", outdated);
