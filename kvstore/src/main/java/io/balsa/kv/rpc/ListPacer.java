@@ -37,6 +37,7 @@ public final class ListPacer {
   /** The baseline is a moving average over about this number of intervals. */
   private static final int BASELINE_INTERVALS = 32;
 
+  private final boolean isUnlimited;
   private final double rateMin;
   private final LongSupplier nanoClock;
 
@@ -60,8 +61,9 @@ public final class ListPacer {
   private boolean hasDelayed;
   private long delayNanos;
 
-  /** @param bytesPerSecondMin the bandwidth that long responses together always receive */
+  /** @param bytesPerSecondMin the bandwidth that long responses together always receive; {@link Long#MAX_VALUE} disables pacing */
   public ListPacer(long bytesPerSecondMin, LongSupplier nanoClock) {
+    this.isUnlimited = bytesPerSecondMin == Long.MAX_VALUE;
     this.rateMin = bytesPerSecondMin / 1e9;
     this.rate = rateMin;
     this.nanoClock = nanoClock;
@@ -115,7 +117,7 @@ public final class ListPacer {
     }
     lastSendAt = now;
     boolean hasWrites = hasRecentWrites && now - intervalStart <= INTERVAL_NANOS_MAX;
-    if (hasWrites && bytes > burstLeft) {
+    if (!isUnlimited && hasWrites && bytes > burstLeft) {
       burstLeft = 0;
       return false;
     }

@@ -54,6 +54,16 @@ final class ListPacerTest {
   }
 
   @Test
+  void unlimitedResponsesAreNotSentInPieces() {
+    ListPacer unlimited = new ListPacer(Long.MAX_VALUE, () -> now);
+    for (int milli = 0; milli < 1_000; milli++) {
+      now += MILLI;
+      unlimited.onWrite(MILLI);
+    }
+    assertThat(unlimited.trySendUnpaced(2 * ListPacer.BURST_BYTES)).isTrue();
+  }
+
+  @Test
   void listsWithoutWritesAreNotPaced() {
     writeOnly(1);
     flood(2, rate -> -1);
