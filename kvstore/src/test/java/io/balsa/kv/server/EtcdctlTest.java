@@ -51,6 +51,9 @@ final class EtcdctlTest {
   @MethodSource("scripts")
   void outputMatchesEtcd(Path script) throws Exception {
     assumeTrue(EtcdCluster.isOnPath("etcdctl"), NO_ETCDCTL);
+    assumeTrue(
+        EtcdctlProcess.run(dir, "version").out().contains("API version: 3.4"),
+        "skipped: the scripts contain the output of etcdctl 3.4");
     List<Step> steps = read(script);
     List<String> etcdFlags = concat(STABLE_LEADER, EtcdctlScript.flags(">", steps));
     List<String> balsaFlags = concat(etcdFlags, EtcdctlScript.flags(">>", steps));
