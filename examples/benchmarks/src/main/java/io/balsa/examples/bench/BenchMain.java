@@ -2,6 +2,7 @@ package io.balsa.examples.bench;
 
 import io.balsa.examples.bench.failover.FailoverCommand;
 import io.balsa.examples.bench.kubernetes.KubernetesCommand;
+import io.balsa.examples.bench.kv.FreshCommand;
 import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.log.LogCommand;
 import io.balsa.examples.bench.micro.MicroCommand;
@@ -31,6 +32,7 @@ import picocli.CommandLine.HelpCommand;
       LogCommand.class,
       RaftCommand.class,
       KvCommand.class,
+      FreshCommand.class,
       KubernetesCommand.class,
       FailoverCommand.class,
       RecoveryCommand.class,

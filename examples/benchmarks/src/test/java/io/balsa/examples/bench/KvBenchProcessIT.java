@@ -34,6 +34,19 @@ class KvBenchProcessIT {
   }
 
   @Test
+  void freshRunsBothWorkloads() throws IOException {
+    List<JsonObject> lines = QuickBench.run(temporary, "fresh", "--target=balsa");
+
+    assertThat(lines)
+        .extracting(line -> line.get("workload").getAsString())
+        .containsExactly("busy", "quiet");
+    assertThat(lines)
+        .allMatch(
+            line -> QuickBench.positive(line, "calls") && line.get("errors").getAsLong() == 0);
+    assertThat(lines.get(1).get("calls").getAsLong()).isEqualTo(250);
+  }
+
+  @Test
   void kubernetesRunsEveryWorkload() throws IOException {
     List<JsonObject> lines =
         QuickBench.run(

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * event to one watcher. Its latency is measured from the start of the put.
  */
 record WatchWorkload(int clients, int valueBytes) implements Workload {
-  private static final MethodDescriptor<WatchRequest, Integer> WATCH =
+  static final MethodDescriptor<WatchRequest, Integer> WATCH =
       WatchGrpc.getWatchMethod().toBuilder(
               WatchGrpc.getWatchMethod().getRequestMarshaller(), EventCount.MARSHALLER)
           .build();

@@ -1,0 +1,118 @@
+package io.balsa.examples.bench.kv;
+
+import com.google.protobuf.ByteString;
+import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The load of a small cluster: 50 puts and 200 linearizable ranges a second, evenly spaced, and 20 watches, each of a
+ * twentieth of the keys. All calls are made on the connections' thread.
+ */
+final class QuietLoad {
+  private static final Duration INTERVAL = Duration.ofMillis(4);
+  private static final int CALLS_PER_PUT = 5;
+  private static final int WATCHES = 20;
+  private static final int KEYS_PER_WATCH = 50;
+  private static final int VALUE_BYTES = 256;
+  private static final long WAIT_SECONDS_MAX = 60;
+
+  private final Keys keys = new Keys(1, WATCHES * KEYS_PER_WATCH);
+  private final ByteString value = Keys.value(VALUE_BYTES);
+  private final Connections connections;
+  private final Supplier<ManagedChannel> channels;
+  private final int calls;
+  private final Tally tally;
+  private final CountDownLatch created = new CountDownLatch(WATCHES);
+  private int started;
+
+  QuietLoad(Connections connections, Duration duration) {
+    this.connections = connections;
+    this.channels = connections.roundRobin();
+    this.calls = Math.toIntExact(Math.max(1, duration.dividedBy(INTERVAL)));
+    this.tally = new Tally(calls);
+  }
+
+  /** Returns when all calls have ended. The watches end with the connections. */
+  Tally run() {
+    for (int i = 0; i < WATCHES; i++) {
+      watch(i);
+    }
+    awaitWatches();
+    tally.measure();
+    ScheduledFuture<?> timer =
+        connections
+            .thread()
+            .scheduleAtFixedRate(this::call, 0, INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+    try {
+      tally.awaitIdle(
+          INTERVAL.multipliedBy(calls).toSeconds() + WAIT_SECONDS_MAX, TimeUnit.SECONDS);
+    } finally {
+      tally.stop();
+      timer.cancel(false);
+    }
+    return tally;
+  }
+
+  private void watch(int number) {
+    long first = (long) number * KEYS_PER_WATCH;
+    WatchCreateRequest.Builder range =
+        WatchCreateRequest.newBuilder()
+            .setKey(keys.at(first))
+            .setRangeEnd(keys.at(first + KEYS_PER_WATCH));
+    AsyncCall.start(
+        connections.of(number),
+        WatchWorkload.WATCH,
+        WatchRequest.newBuilder().setCreateRequest(range).build(),
+        events -> {
+          if (events == EventCount.CREATED) {
+            created.countDown();
+          } else if (events == EventCount.CANCELED) {
+            tally.failed("a watch was canceled");
+          }
+        },
+        status -> {
+          if (!tally.isStopped()) {
+            tally.failed("a watch has ended: " + status);
+          }
+        });
+  }
+
+  private void awaitWatches() {
+    try {
+      if (!created.await(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+        throw new ExampleException(created.getCount() + " watches couldn't be created");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ExampleException("interrupted", e);
+    }
+  }
+
+  private void call() {
+    if (started < calls) {
+      Request<?> request =
+          started++ % CALLS_PER_PUT == 0
+              ? Request.put(keys.any(), value)
+              : Request.range(keys.any(), false);
+      long start = System.nanoTime();
+      ClosedLoop.call(channels.get(), request, status -> onEnd(status, start));
+    }
+  }
+
+  private void onEnd(Status status, long start) {
+    if (status.isOk()) {
+      tally.done(System.nanoTime() - start);
+    } else {
+      tally.failed(status.toString());
+    }
+    tally.clientEnded();
+  }
+}
