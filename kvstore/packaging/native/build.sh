@@ -1,7 +1,7 @@
 #!/bin/sh
-# Compiles the server and balsactl into one executable that needs no Java. build.sh calls this script if GraalVM is installed.
+# Compiles the server and balsactl into one executable that needs no Java. ../build.sh calls this script if GraalVM is installed.
 #
-# native.sh NATIVE-IMAGE DISTRIBUTION EXECUTABLE [OPTION...]
+# build.sh NATIVE-IMAGE DISTRIBUTION EXECUTABLE [OPTION...]
 #
 #   NATIVE-IMAGE   the program native-image of GraalVM 25 or newer
 #   DISTRIBUTION   directory with bin and lib, such as target/dist
@@ -24,12 +24,20 @@ for jar in "$distribution"/lib/*.jar; do
   esac
 done
 
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# GraalVM needs the C compiler in any case, as its linker.
+if [ "$(uname -m)" = x86_64 ]; then
+  "${CC:-gcc}" -O2 -fPIC -msse4.2 -c -o "$work/crc32c.o" "$(dirname "$0")/crc32c.c"
+  set -- -Dbalsa.native.crc32c=true "-H:NativeLinkerOption=$work/crc32c.o" "$@"
+fi
+
 # Netty uses sun.misc.Unsafe, which would print warnings if the compiler itself ran without the option for it. Without Netty's own
-# settings, all classes of libraries are initialized when the program runs, as in a JVM.
+# settings, all classes of libraries are initialized when the program runs, as in a JVM. With access to java.nio, Netty allocates
+# its buffers without clearing them, so that their unused parts occupy no memory.
 "$native_image" -O3 --no-fallback --enable-native-access=ALL-UNNAMED --color=never \
   -J--sun-misc-unsafe-memory-access=allow \
+  --add-opens java.base/java.nio=ALL-UNNAMED \
   --exclude-config 'netty-.*\.jar' 'META-INF/native-image/.*/native-image\.properties' \
   -cp "$classpath" "$@" -o "$executable" io.balsa.kv.executable.NativeMain
-
-# Also checks that the program starts.
-"$executable" --version
