@@ -101,6 +101,7 @@ final class ChaosRun {
         recorder.phase("fault-free");
         world.disarm();
         world.restore();
+        world.repairUnnoticedDamage();
         pause(FAULT_FREE);
         nemesis.counts().values().forEach(count -> liveness.checked());
       } catch (ExampleException e) {

@@ -120,10 +120,9 @@ public record ChaosSpec(
   static Map<String, String> environment(Path hostsFile, List<String> jvmOptions) {
     List<String> options = new ArrayList<>();
     options.add("-Djdk.net.hosts.file=" + hostsFile);
-    options.add("-XX:+UseSerialGC");
-    options.add("-XX:TieredStopAtLevel=1");
     options.addAll(jvmOptions);
-    return Map.of("JAVA_OPTS", String.join(" ", options), "BALSA_HEAP", "192m");
+    return Map.of(
+        "JAVA_OPTS", String.join(" ", options), "BALSA_HEAP", "192m", "BALSA_JIT", "quick");
   }
 
   private int number(MemberSpec member) {

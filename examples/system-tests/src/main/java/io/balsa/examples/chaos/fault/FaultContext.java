@@ -8,6 +8,7 @@ import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.LogTail;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.Trees;
+import io.balsa.kv.proto.HashRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.grpc.StatusRuntimeException;
@@ -246,6 +247,31 @@ public final class FaultContext {
                           + " after all faults were healed"
                           + LogTail.print(member))
               .collect(Collectors.joining("\n")));
+    }
+  }
+
+  /**
+   * Makes the members with corrupted files read all their rows, and restores those that find damage and stop. Otherwise, a
+   * member could find the damage only during the final checks. Call {@link #restore} first.
+   */
+  public void repairUnnoticedDamage() {
+    for (MemberSpec member : List.copyOf(corrupted.keySet())) {
+      if (members().contains(member) && !readsAllRows(member)) {
+        log.accept(member.name() + " can't read all rows of its corrupted files");
+        var unused = Await.holds(CORRUPTED_DEADLINE, () -> !cluster.isRunning(member));
+        restore();
+      }
+    }
+  }
+
+  private boolean readsAllRows(MemberSpec member) {
+    try {
+      calls(member).reconnect();
+      var unused =
+          calls(member).maintenance(CORRUPTED_DEADLINE).hash(HashRequest.getDefaultInstance());
+      return true;
+    } catch (StatusRuntimeException e) {
+      return false;
     }
   }
 
