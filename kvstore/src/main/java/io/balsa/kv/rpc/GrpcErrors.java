@@ -3,6 +3,7 @@ package io.balsa.kv.rpc;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.ResponseTooLargeException;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.grpc.Status;
@@ -38,6 +39,13 @@ public final class GrpcErrors {
     }
     if (cause instanceof NodeStoppedException) {
       return of(KvError.SERVER_STOPPED);
+    }
+    if (cause instanceof DataCorruptionException) {
+      log.error("a request has read damaged data; the client should use another member", cause);
+      // etcd's clients repeat a read on another member only after this code.
+      return Status.UNAVAILABLE
+          .withDescription("etcdserver: this member's data is damaged; use another member")
+          .asRuntimeException();
     }
     if (cause instanceof StatusRuntimeException status) {
       return status;

@@ -3,6 +3,7 @@ package io.balsa.kv.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.model.KvError;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -10,6 +11,14 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 final class GrpcErrorsTest {
+
+  @Test
+  void readOfDamagedDataIsUnavailableAndRevealsNoPath() {
+    Status status =
+        GrpcErrors.of(new DataCorruptionException("can't read /data/state")).getStatus();
+    assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(status.getDescription()).contains("damaged").doesNotContain("/data");
+  }
 
   @Test
   void codesAndTextsMatchEtcd() {
