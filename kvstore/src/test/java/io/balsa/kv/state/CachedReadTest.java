@@ -58,7 +58,7 @@ final class CachedReadTest {
   @Test
   void keyIsReadFromTheStoreOnlyOnceEvenIfItChanges() {
     kv.put("a", large(1));
-    assertThat(rowsRead("a", large(1))).isEqualTo(2);
+    assertThat(rowsRead("a", large(1))).as("the value; the version is cached").isEqualTo(1);
     assertThat(rowsRead("a", large(1))).isZero();
     kv.put("a", "small");
     assertThat(rowsRead("a", "small")).isZero();
