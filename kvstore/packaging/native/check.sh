@@ -16,7 +16,7 @@ url=http://127.0.0.1:$port
 work=$(mktemp -d)
 touch "$work/output" "$work/log"
 member=
-trap '[ -z "$member" ] || kill -KILL "$member" 2>/dev/null; rm -rf "$work"' EXIT
+trap '[ -z "$member" ] || kill -KILL "$member" 2>/dev/null || true; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 
 fail() {

@@ -59,7 +59,7 @@ public final class MetricsEndpoint implements HttpHandler {
     }
   }
 
-  /** Prometheus can prefer its protobuf format, whose library isn't included, but it always accepts text. */
+  /** Prometheus can prefer its protobuf format, whose library isn't included, but by default also accepts text. */
   private ExpositionFormatWriter formatFor(@Nullable String accepted) {
     ExpositionFormatWriter preferred = formats.findWriter(accepted);
     return preferred.isAvailable() ? preferred : formats.getPrometheusTextFormatWriter();
