@@ -40,18 +40,18 @@ public final class GrpcErrors {
     if (cause instanceof NodeStoppedException) {
       return of(KvError.SERVER_STOPPED);
     }
-    if (cause instanceof DataCorruptionException) {
-      log.error("a request has read damaged data; the client should use another member", cause);
-      // etcd's clients repeat a read on another member only after this code.
-      return Status.UNAVAILABLE
-          .withDescription("etcdserver: this member's data is damaged; use another member")
-          .asRuntimeException();
-    }
     if (cause instanceof StatusRuntimeException status) {
       return status;
     }
     if (cause instanceof StatusException status) {
       return new StatusRuntimeException(status.getStatus());
+    }
+    if (DataCorruptionException.findIn(cause).isPresent()) {
+      log.error("a request has read damaged data; the client should use another member", cause);
+      // etcd's clients repeat a read on another member only after this code.
+      return Status.UNAVAILABLE
+          .withDescription("etcdserver: this member's data is damaged; use another member")
+          .asRuntimeException();
     }
     log.error("a request failed unexpectedly; the client received INTERNAL", cause);
     return Status.INTERNAL.withDescription("internal error").asRuntimeException();

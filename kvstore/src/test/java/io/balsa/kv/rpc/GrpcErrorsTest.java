@@ -18,6 +18,9 @@ final class GrpcErrorsTest {
         GrpcErrors.of(new DataCorruptionException("can't read /data/state")).getStatus();
     assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(status.getDescription()).contains("damaged").doesNotContain("/data");
+
+    Throwable wrapped = new IllegalStateException(new DataCorruptionException("damaged"));
+    assertThat(GrpcErrors.of(wrapped).getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test
