@@ -28,7 +28,8 @@ final class ProposalTable<R> {
    *
    * Results are matched to proposals by term and index, never by index alone: if two leaders have accepted different
    * proposals at the same index, both remain pending until an entry is applied at this index. That entry determines
-   * both outcomes.
+   * both outcomes. Terms never decrease along the log, so an applied entry of a later term also supersedes all proposals
+   * that wait for higher indexes. Otherwise, they would time out in a quiet group.
    *
    * Messages can overtake each other, so a follower may apply its own proposal before the leader's ProposeAccepted
    * message arrives. While any proposal is undecided, the latest results are therefore kept (RecentResults). A proposal
@@ -48,6 +49,10 @@ final class ProposalTable<R> {
 
   private long nextId;
   private long appliedIndex;
+
+  /** The term of the last entry that {@link #onApplied} has processed. */
+  private long appliedTerm;
+
   private @Nullable NodeStoppedException stopped;
 
   /** Creates a table. No previous incarnation may have used {@code firstId} or a higher id. */
@@ -104,6 +109,10 @@ final class ProposalTable<R> {
 
   private void accept(Pending<R> pending, EntryId id, Callbacks<R> callbacks) {
     pending.entry = id;
+    if (id.index() > appliedIndex && id.term() < appliedTerm) {
+      supersede(pending, callbacks);
+      return;
+    }
     if (id.index() > appliedIndex) {
       pending.next = waiting.get(id.index());
       waiting.put(id.index(), pending);
@@ -138,9 +147,27 @@ final class ProposalTable<R> {
               callbacks);
         }
         commands += isCommand ? 1 : 0;
+        if (entry.id().term() > appliedTerm) {
+          appliedTerm = entry.id().term();
+          supersedeEarlierTerms(callbacks);
+        }
       }
     }
     callbacks.run();
+  }
+
+  private void supersedeEarlierTerms(Callbacks<R> callbacks) {
+    for (Pending<R> pending : byDeadline) {
+      if (pending.listener != null && pending.entry != null && pending.entry.term() < appliedTerm) {
+        removePending(pending);
+        supersede(pending, callbacks);
+      }
+    }
+  }
+
+  private void supersede(Pending<R> pending, Callbacks<R> callbacks) {
+    callbacks.add(
+        pending.takeListener(), l -> l.onRejected(RejectReason.SUPERSEDED, Optional.empty()));
   }
 
   private void onApplied(
@@ -170,8 +197,7 @@ final class ProposalTable<R> {
         callbacks.add(pending.takeListener(), l -> l.onRefused(refusal));
       }
     } else {
-      callbacks.add(
-          pending.takeListener(), l -> l.onRejected(RejectReason.SUPERSEDED, Optional.empty()));
+      supersede(pending, callbacks);
     }
   }
 

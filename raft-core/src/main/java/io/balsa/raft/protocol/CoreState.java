@@ -287,6 +287,7 @@ final class CoreState {
     log.append(entry.id());
     sizes.append(entry.sizeBytes());
     outbox.persist(entry);
+    forwardedProposals.onAppended(entry);
     if (entry.kind() == Entry.Kind.MEMBERSHIP) {
       memberships.append(new MembershipEntry(entry.id(), Membership.decode(entry.payload())));
       quorum = new JointQuorum(membership());
@@ -316,6 +317,7 @@ final class CoreState {
     quorum = new JointQuorum(membership());
     positions.installThrough(meta.index());
     outbox.install(meta);
+    forwardedProposals.onUnknownEntries();
   }
 
   /** Removes the entries through {@code throughIndex}, which must already be applied. */

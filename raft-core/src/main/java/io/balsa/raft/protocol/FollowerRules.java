@@ -15,6 +15,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
@@ -190,7 +191,8 @@ final class FollowerRules {
         to++;
       }
       long firstId = input.firstProposalId() + from;
-      state.forwardedProposals.add(new Range(firstId, to - from), leader, state.term(), state.now);
+      state.forwardedProposals.add(
+          new Range(firstId, to - from), commands.get(from), state.term(), state.now);
       state.outbox.send(
           leader, new ProposeRequest(state.term(), firstId, commands.subList(from, to)));
       from = to;
@@ -209,6 +211,27 @@ final class FollowerRules {
       state.outbox.reject(
           response.firstProposalId(), response.count(), response.reason(), state.role.leader());
     }
+  }
+
+  /** Rejects the forwarded proposals that a former leader has lost. Applies to every role. */
+  void rejectLostProposals() {
+    if (state.forwardedProposals.isEmpty()) {
+      return;
+    }
+    long committedTerm = state.log.termAt(state.positions.commitIndex());
+    long deadlineMax = state.now + state.config.electionTimeoutNanos();
+    for (Range lost : state.forwardedProposals.takeLost(committedTerm, deadlineMax)) {
+      state.outbox.reject(
+          lost.firstProposalId(), lost.count(), RejectReason.LEADER_CHANGED, state.role.leader());
+    }
+  }
+
+  /** Reports an unknown outcome for forwarded proposals without a response. Applies to every role. */
+  void expireProposals() {
+    state
+        .forwardedProposals
+        .takeOverdue(state.now)
+        .forEach(range -> state.outbox.reportUnknown(range.firstProposalId(), range.count()));
   }
 
   void onReadBarrier(long readId) {

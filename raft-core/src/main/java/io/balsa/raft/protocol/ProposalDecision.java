@@ -18,10 +18,10 @@ public sealed interface ProposalDecision {
    */
   record Accepted(long firstProposalId, int count, EntryId first) implements ProposalDecision {}
 
-  /** The proposals were never appended to a log. */
+  /** The proposals will never be committed. */
   record Rejected(long firstProposalId, int count, RejectReason reason, Optional<NodeId> leader)
       implements ProposalDecision {}
 
-  /** The leader failed or didn't respond in time. The proposals may or may not be committed. */
+  /** The leader didn't respond in time, and this node's log doesn't show that the proposals were lost. */
   record Unknown(long firstProposalId, int count) implements ProposalDecision {}
 }

@@ -113,6 +113,7 @@ public final class RaftCore {
 
   /** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
+    followerRules.rejectLostProposals();
     if (state.role instanceof LeaderState leader) {
       leaderRules.prepareReady(leader);
     } else if (state.role instanceof FollowerState follower) {
@@ -260,7 +261,7 @@ public final class RaftCore {
       if (quiescence.isQuiescent()) {
         return null;
       }
-      roles.reportUnknown(state.forwardedProposals.takeOverdue(state.now));
+      followerRules.expireProposals();
       if (state.role instanceof LeaderState leader) {
         leaderRules.onTimePassed(leader);
         leadershipTransfer.onTimePassed();
@@ -390,7 +391,6 @@ public final class RaftCore {
 
     @Override
     public Void onPeerUnreachable(Input.PeerUnreachable input) {
-      roles.reportUnknown(state.forwardedProposals.takeSentTo(input.peer()));
       if (state.role instanceof LeaderState leader) {
         leaderRules.onPeerUnreachable(leader, input.peer());
         leadershipTransfer.onPeerUnreachable(leader, input.peer());

@@ -10,12 +10,10 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
-import io.balsa.raft.protocol.proposal.ForwardedProposals;
 import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.read.ReadIndexRounds;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 
@@ -79,7 +77,7 @@ final class RoleTransitions {
   }
 
   void clearLeader(FollowerState follower) {
-    abandonRequests(follower);
+    rejectReads(follower);
     follower.clearLeader();
   }
 
@@ -161,10 +159,10 @@ final class RoleTransitions {
     state.append(Entry.noop(noop));
   }
 
-  /** Ends the current role: rejects pending reads, and limits how long forwarded proposals remain pending. */
+  /** Ends the current role: rejects pending reads, which are safe to retry. Forwarded proposals remain pending. */
   private void leaveRole() {
     if (state.role instanceof FollowerState follower) {
-      abandonRequests(follower);
+      rejectReads(follower);
     } else if (state.role instanceof LeaderState leader) {
       for (ReadIndexRounds.PendingRead read : leader.reads.takeAll()) {
         if (read.follower().isEmpty()) {
@@ -174,18 +172,7 @@ final class RoleTransitions {
     }
   }
 
-  /**
-   * Rejects pending reads, which are safe to retry. Forwarded proposals aren't safe to retry, because the leader may
-   * have appended them. The leader can still report their outcome after it has stepped down. The proposals therefore
-   * remain pending until an election timeout has passed since the last contact with that leader, and for at least one
-   * heartbeat interval. If this node was paused, the leader's responses may already wait in its sockets.
-   */
-  private void abandonRequests(FollowerState follower) {
-    state.forwardedProposals.limitDeadlines(
-        Math.max(
-            follower.lastLeaderContactAt + state.config.electionTimeoutNanos(),
-            state.now + state.config.heartbeatIntervalNanos()));
-    reportUnknown(state.forwardedProposals.takeOverdue(state.now));
+  private void rejectReads(FollowerState follower) {
     follower
         .reads
         .takeAll()
@@ -195,10 +182,5 @@ final class RoleTransitions {
                     readId,
                     state.isRemoved() ? RejectReason.NOT_A_MEMBER : RejectReason.LEADER_CHANGED,
                     Optional.empty()));
-  }
-
-  /** Reports proposals whose outcome will remain unknown. */
-  void reportUnknown(List<ForwardedProposals.Range> forwarded) {
-    forwarded.forEach(range -> state.outbox.reportUnknown(range.firstProposalId(), range.count()));
   }
 }

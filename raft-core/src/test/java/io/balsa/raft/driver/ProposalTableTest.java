@@ -53,6 +53,22 @@ final class ProposalTableTest {
   }
 
   @Test
+  void entryOfLaterTermRejectsProposalsAtHigherIndexes() {
+    long older = register(0);
+    long late = register(0);
+    long newer = register(0);
+    accept(older, 1, new EntryId(3, 2));
+    accept(newer, 1, new EntryId(4, 2));
+    apply(new EntryId(4, 1));
+    accept(late, 1, new EntryId(3, 3));
+    assertOutcome(older, "rejected SUPERSEDED");
+    assertOutcome(late, "rejected SUPERSEDED");
+
+    apply(new EntryId(4, 2));
+    assertOutcome(newer, "committed 2@t4 result-2@t4");
+  }
+
+  @Test
   void onlyAppliedProposalOfTwoAtOneIndexIsCommitted() {
     long older = register(0);
     long newer = register(0);

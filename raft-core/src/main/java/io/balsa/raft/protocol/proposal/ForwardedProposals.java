@@ -1,41 +1,110 @@
 package io.balsa.raft.protocol.proposal;
 
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.zip.CRC32C;
 
 /**
- * Proposals that this node has forwarded to a leader and that await a response. This node never resends a proposal. If
- * no response arrives, the outcome is unknown. The proposals remain pending when the term or this node's role changes,
- * because a former leader can still report whether it appended them.
+ * Proposals that this node has forwarded to a leader and that await a response. This node never resends a proposal. The
+ * proposals remain pending when the term or this node's role changes, because a former leader can still report whether it
+ * appended them.
+ *
+ * <p>If no response arrives, this node's log can still prove that a request was lost (decision 32). Once an entry of a later
+ * term is committed, the log contains all entries of the request's term that will ever be committed. If none of them has
+ * arrived since the request with its first command, none of its commands is committed, because a leader appends them
+ * consecutively.
  */
 public final class ForwardedProposals {
   /** The consecutive proposals of one message. */
   public record Range(long firstProposalId, int count) {}
 
-  /** Proposals sent to the leader of {@code term}. At the deadline, their outcome is reported as unknown. */
-  private record Forwarded(NodeId leader, long term, int count, long deadline) {
-    Forwarded limitDeadline(long nanos) {
-      return nanos - deadline < 0 ? new Forwarded(leader, term, count, nanos) : this;
+  /** Counts the entries that have the term and the first command of at least one pending request. */
+  private static final class Matches {
+    final long fingerprint;
+    int requests;
+    long entries;
+
+    Matches(long fingerprint) {
+      this.fingerprint = fingerprint;
+    }
+  }
+
+  /** Proposals sent to the leader of a term. */
+  private static final class Request {
+    final Range range;
+    final long term;
+    final Matches matches;
+    final long entriesBefore;
+
+    /** The time at which the outcome is reported as unknown. */
+    long deadline;
+
+    Request(Range range, long term, Matches matches, long deadline) {
+      this.range = range;
+      this.term = term;
+      this.matches = matches;
+      this.entriesBefore = matches.entries;
+      this.deadline = deadline;
+    }
+
+    boolean mayBeInLog() {
+      return matches.entries > entriesBefore;
     }
   }
 
   private final long timeoutNanos;
+  private final CRC32C crc = new CRC32C();
 
-  /** Keyed by the first proposal id. Invariant: a proposal with a higher id never has an earlier deadline. */
-  private final TreeMap<Long, Forwarded> forwarded = new TreeMap<>();
+  /** Keyed by the first proposal id. Invariant: a request with a higher id never has a lower term or an earlier deadline. */
+  private final TreeMap<Long, Request> requests = new TreeMap<>();
+
+  private final Map<Long, Matches> matchesByFingerprint = new LinkedHashMap<>();
+
+  /** The requests of all earlier terms have been compared with the committed entries. */
+  private long committedTerm;
 
   public ForwardedProposals(long timeoutNanos) {
     this.timeoutNanos = timeoutNanos;
   }
 
-  public void add(Range range, NodeId leader, long term, long now) {
-    forwarded.put(
-        range.firstProposalId(), new Forwarded(leader, term, range.count(), now + timeoutNanos));
+  public void add(Range range, Bytes firstCommand, long term, long now) {
+    Matches matches =
+        matchesByFingerprint.computeIfAbsent(fingerprint(term, firstCommand), Matches::new);
+    matches.requests++;
+    requests.put(range.firstProposalId(), new Request(range, term, matches, now + timeoutNanos));
+  }
+
+  /** Two commands with the same fingerprint can cause an unknown outcome, but never a wrong one. */
+  private long fingerprint(long term, Bytes command) {
+    crc.reset();
+    command.update(crc);
+    return term << Integer.SIZE | crc.getValue();
+  }
+
+  /** Must be called for each entry that is appended to this node's log. */
+  public void onAppended(Entry entry) {
+    if (requests.isEmpty()) {
+      return;
+    }
+    if (entry.kind() == Entry.Kind.OMITTED) {
+      onUnknownEntries();
+    } else if (entry.kind() == Entry.Kind.COMMAND) {
+      Matches matches = matchesByFingerprint.get(fingerprint(entry.id().term(), entry.payload()));
+      if (matches != null) {
+        matches.entries++;
+      }
+    }
+  }
+
+  /** Must be called if the log advances without revealing the commands, as with a snapshot. */
+  public void onUnknownEntries() {
+    matchesByFingerprint.values().forEach(matches -> matches.entries++);
   }
 
   /**
@@ -44,54 +113,65 @@ public final class ForwardedProposals {
    * before a restart.
    */
   public boolean complete(long firstProposalId, long term) {
-    Forwarded request = forwarded.get(firstProposalId);
-    boolean isPending = request != null && request.term() == term;
-    if (isPending) {
-      forwarded.remove(firstProposalId);
+    Request request = requests.get(firstProposalId);
+    if (request == null || request.term != term) {
+      return false;
     }
-    return isPending;
+    remove(request);
+    return true;
+  }
+
+  private void remove(Request request) {
+    requests.remove(request.range.firstProposalId());
+    if (--request.matches.requests == 0) {
+      matchesByFingerprint.remove(request.matches.fingerprint);
+    }
   }
 
   public boolean isEmpty() {
-    return forwarded.isEmpty();
+    return requests.isEmpty();
   }
 
   public OptionalLong nextDeadline() {
-    return forwarded.isEmpty()
+    return requests.isEmpty()
         ? OptionalLong.empty()
-        : OptionalLong.of(forwarded.firstEntry().getValue().deadline());
+        : OptionalLong.of(requests.firstEntry().getValue().deadline);
   }
 
-  /** Replaces all deadlines later than {@code nanos} with {@code nanos}. */
-  public void limitDeadlines(long nanos) {
-    forwarded.replaceAll((firstId, request) -> request.limitDeadline(nanos));
+  /**
+   * Removes and returns the proposals of earlier terms that will never be committed.
+   *
+   * @param term the term of this node's last committed entry
+   * @param deadlineMax the end of the wait for the other requests of earlier terms, which only their leader can decide
+   */
+  public List<Range> takeLost(long term, long deadlineMax) {
+    if (term <= committedTerm) {
+      return List.of();
+    }
+    committedTerm = term;
+    List<Range> lost = new ArrayList<>();
+    for (Request request : List.copyOf(requests.values())) {
+      if (request.term >= term) {
+        break;
+      }
+      if (!request.mayBeInLog()) {
+        remove(request);
+        lost.add(request.range);
+      } else if (deadlineMax - request.deadline < 0) {
+        request.deadline = deadlineMax;
+      }
+    }
+    return lost;
   }
 
   /** Removes and returns the proposals whose deadline has passed. */
   public List<Range> takeOverdue(long now) {
     List<Range> overdue = new ArrayList<>();
-    Iterator<Map.Entry<Long, Forwarded>> oldestFirst = forwarded.entrySet().iterator();
-    while (oldestFirst.hasNext()) {
-      Map.Entry<Long, Forwarded> entry = oldestFirst.next();
-      if (now - entry.getValue().deadline() < 0) {
-        break;
-      }
-      overdue.add(new Range(entry.getKey(), entry.getValue().count()));
-      oldestFirst.remove();
+    while (!requests.isEmpty() && now - requests.firstEntry().getValue().deadline >= 0) {
+      Request oldest = requests.firstEntry().getValue();
+      remove(oldest);
+      overdue.add(oldest.range);
     }
     return overdue;
-  }
-
-  /** Removes and returns the proposals sent to a leader that can no longer respond. */
-  public List<Range> takeSentTo(NodeId leader) {
-    List<Range> taken = new ArrayList<>();
-    forwarded.forEach(
-        (firstId, request) -> {
-          if (request.leader().equals(leader)) {
-            taken.add(new Range(firstId, request.count()));
-          }
-        });
-    taken.forEach(range -> forwarded.remove(range.firstProposalId()));
-    return taken;
   }
 }

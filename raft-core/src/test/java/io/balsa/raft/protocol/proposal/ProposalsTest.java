@@ -2,6 +2,9 @@ package io.balsa.raft.protocol.proposal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.proposal.ForwardedProposals.Range;
 import java.util.List;
@@ -12,12 +15,14 @@ import org.junit.jupiter.api.Test;
 class ProposalsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
+  private static final Bytes A = Bytes.utf8("a");
+  private static final Bytes B = Bytes.utf8("b");
 
   @Test
   void forwardedProposalCompletesOrExpiresOnce() {
     ForwardedProposals proposals = new ForwardedProposals(100);
-    proposals.add(new Range(1, 3), N1, 7, 0);
-    proposals.add(new Range(4, 1), N1, 7, 50);
+    proposals.add(new Range(1, 3), A, 7, 0);
+    proposals.add(new Range(4, 1), A, 7, 50);
     assertThat(proposals.complete(1, 7)).isTrue();
     assertThat(proposals.complete(1, 7)).isFalse();
     assertThat(proposals.nextDeadline()).hasValue(150);
@@ -29,33 +34,54 @@ class ProposalsTest {
   @Test
   void answerOfAnotherTermIsIgnored() {
     ForwardedProposals proposals = new ForwardedProposals(100);
-    proposals.add(new Range(1, 1), N1, 7, 0);
+    proposals.add(new Range(1, 1), A, 7, 0);
     assertThat(proposals.complete(1, 6)).isFalse();
     assertThat(proposals.complete(1, 8)).isFalse();
     assertThat(proposals.complete(1, 7)).isTrue();
   }
 
   @Test
-  void deadlinesCanOnlyBeShortened() {
+  void requestIsLostOnceLaterTermIsCommittedWithoutItsCommand() {
     ForwardedProposals proposals = new ForwardedProposals(100);
-    proposals.add(new Range(1, 1), N1, 7, 0);
-    proposals.add(new Range(2, 1), N1, 7, 50);
-    proposals.limitDeadlines(120);
-    proposals.limitDeadlines(1_000);
-    proposals.add(new Range(3, 1), N2, 8, 60);
-    assertThat(proposals.takeOverdue(100)).containsExactly(new Range(1, 1));
-    assertThat(proposals.takeOverdue(120)).containsExactly(new Range(2, 1));
-    assertThat(proposals.takeOverdue(159)).isEmpty();
+    proposals.add(new Range(1, 2), A, 7, 0);
+    proposals.add(new Range(3, 1), B, 8, 0);
+    proposals.onAppended(Entry.command(new EntryId(7, 5), B));
+    assertThat(proposals.takeLost(7, 50)).isEmpty();
+    proposals.onAppended(Entry.command(new EntryId(8, 7), A));
+    assertThat(proposals.takeLost(8, 50)).containsExactly(new Range(1, 2));
+    assertThat(proposals.complete(1, 7)).isFalse();
+    assertThat(proposals.nextDeadline()).hasValue(100);
   }
 
   @Test
-  void proposalsSentToLostLeaderAreReturnedOnce() {
+  void requestWhoseCommandIsInTheLogWaitsBrieflyForItsResponse() {
     ForwardedProposals proposals = new ForwardedProposals(100);
-    proposals.add(new Range(1, 2), N1, 7, 0);
-    proposals.add(new Range(3, 1), N2, 8, 0);
-    assertThat(proposals.takeSentTo(N1)).containsExactly(new Range(1, 2));
-    assertThat(proposals.takeSentTo(N1)).isEmpty();
-    assertThat(proposals.complete(3, 8)).isTrue();
+    proposals.add(new Range(1, 1), A, 7, 0);
+    proposals.add(new Range(2, 1), B, 7, 50);
+    proposals.onAppended(Entry.command(new EntryId(7, 5), A));
+    proposals.onAppended(Entry.command(new EntryId(7, 6), B));
+    assertThat(proposals.takeLost(8, 120)).isEmpty();
+    assertThat(proposals.takeOverdue(100)).containsExactly(new Range(1, 1));
+    assertThat(proposals.takeOverdue(120)).containsExactly(new Range(2, 1));
+  }
+
+  @Test
+  void equalCommandCountsOnlyForEarlierRequests() {
+    ForwardedProposals proposals = new ForwardedProposals(100);
+    proposals.add(new Range(1, 1), A, 7, 0);
+    proposals.add(new Range(2, 1), A, 7, 0);
+    assertThat(proposals.complete(1, 7)).isTrue();
+    proposals.onAppended(Entry.command(new EntryId(7, 5), A));
+    proposals.add(new Range(3, 1), A, 7, 0);
+    assertThat(proposals.takeLost(8, 50)).containsExactly(new Range(3, 1));
+  }
+
+  @Test
+  void snapshotMayContainAnyPendingRequest() {
+    ForwardedProposals proposals = new ForwardedProposals(100);
+    proposals.add(new Range(1, 1), A, 7, 0);
+    proposals.onUnknownEntries();
+    assertThat(proposals.takeLost(8, 50)).isEmpty();
   }
 
   @Test
