@@ -45,6 +45,7 @@ public final class BalsaMain {
 
   public static void main(String[] args) {
     disableDnsCache();
+    HeapTrimmer.start();
     int code = run(List.of(args), MemberComponents.DEFAULT);
     if (code != STOPPED) {
       System.exit(code);
