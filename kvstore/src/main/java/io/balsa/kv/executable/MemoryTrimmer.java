@@ -83,8 +83,8 @@ final class MemoryTrimmer implements Runnable {
   }
 
   private static void releasePages() {
-    // Not a static field: a logger that is created before the flags are parsed disables the
-    // server's log.
+    // Not a static field, because logback would then be configured before the flags are parsed,
+    // too.
     Logger log = LoggerFactory.getLogger(MemoryTrimmer.class);
     try {
       for (FileMapping mapping : FileMapping.unchanged(Files.readAllLines(MAPPINGS))) {

@@ -23,6 +23,7 @@ import io.balsa.kv.server.log.LogSettings.Stream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Configures logback, which finds this class through {@link java.util.ServiceLoader}. Has no effect unless {@link #use}
@@ -38,19 +39,30 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
 
   private static volatile @Nullable LogSettings chosen;
 
+  /** Whether logback has already requested its configuration. */
+  private static volatile boolean isLoaded;
+
   /** The constructor that logback calls. */
   public LogSetup() {}
 
   /**
-   * Call this method before creating the first logger. {@code -Dbalsa.log.level} overrides the level, and
+   * Configures the log, also if loggers already exist. {@code -Dbalsa.log.level} overrides the level, and
    * {@code -Dlogback.configurationFile} replaces the whole configuration.
    */
   public static void use(LogSettings settings) {
+    boolean isTooLate = isLoaded;
     chosen = settings;
+    if (isTooLate
+        && System.getProperty(OWN_FILE) == null
+        && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      context.reset();
+      var unused = new LogSetup().configure(context);
+    }
   }
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
+    isLoaded = true;
     LogSettings settings = chosen;
     String level = System.getProperty(LEVEL, settings == null ? "" : settings.level());
     if (level.isEmpty() || System.getProperty(OWN_FILE) != null) {
