@@ -49,7 +49,7 @@ final class CachedRangeReader {
   private long countAtStart;
   private int firstPart;
 
-  /** Whether the response contains all keys of the segment that is being read. */
+  /** Whether the values of the segment that is being read will be cached. The response must contain all of them. */
   private boolean isSegmentEncoded;
 
   /**
@@ -182,7 +182,7 @@ final class CachedRangeReader {
           if ((isPage ? isFull() : countsRestFrom(row)) || findUsable(row, toRow) != null) {
             return row;
           }
-          startSegment(row);
+          startSegment(row, isPage);
         }
         if (!isFull()) {
           keys.readInto(encoder, selection.withValues());
@@ -199,8 +199,8 @@ final class CachedRangeReader {
   }
 
   /**
-   * Reads the rest of a segment when a page is full, because the next page then finds the whole segment in the cache.
-   * The response doesn't contain these keys.
+   * Reads the rest of a segment when a page is full, because only whole segments can be cached. The response doesn't
+   * contain these keys.
    */
   private void finishSegment(VersionCursor keys, byte[] nextRow) {
     if (segmentStart == null || !selection.withValues() || !cache.accepts(selection.revision())) {
@@ -211,7 +211,9 @@ final class CachedRangeReader {
     long bytesMax = encoder.size() + cache.segmentBytesMax();
     byte[] row = nextRow;
     while (row != null && !cache.isSegmentStart(row) && encoder.size() <= bytesMax) {
-      keys.readInto(encoder, true);
+      if (isSegmentEncoded) {
+        keys.readInto(encoder, true);
+      }
       count++;
       row = keys.next() ? keys.row() : null;
     }
@@ -222,11 +224,12 @@ final class CachedRangeReader {
     count = pageCount;
   }
 
-  private void startSegment(byte[] row) {
+  /** A stream caches values only if it finds them unchanged, because most streams are the only list of a starting client. */
+  private void startSegment(byte[] row, boolean isPage) {
     segmentStart = row;
     countAtStart = count;
     firstPart = encoder.finishPart();
-    isSegmentEncoded = selection.withValues();
+    isSegmentEncoded = selection.withValues() && (!isPage || cache.isUnchanged(row));
   }
 
   private void endSegment(byte[] nextRow) {

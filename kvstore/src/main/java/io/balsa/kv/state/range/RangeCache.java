@@ -74,12 +74,22 @@ public final class RangeCache {
    * @param toRow the row of the first key after the segment
    * @param encoded the keys with their values, encoded as in a response; null if only their number is cached
    * @param revision the revision at which the segment was read. The segment isn't valid for older revisions
+   * @param isUpdated whether one of its values has changed since then
    */
   record Segment(
-      byte[] fromRow, byte[] toRow, int keys, @Nullable ByteString encoded, long revision) {
+      byte[] fromRow,
+      byte[] toRow,
+      int keys,
+      @Nullable ByteString encoded,
+      long revision,
+      boolean isUpdated) {
 
-    Segment withoutValues() {
-      return new Segment(fromRow, toRow, keys, null, revision);
+    Segment(byte[] fromRow, byte[] toRow, int keys, @Nullable ByteString encoded, long revision) {
+      this(fromRow, toRow, keys, encoded, revision, false);
+    }
+
+    Segment updated() {
+      return new Segment(fromRow, toRow, keys, null, revision, true);
     }
 
     boolean covers(byte[] row) {
@@ -140,6 +150,12 @@ public final class RangeCache {
     return segment.revision() <= revision ? segment : null;
   }
 
+  /** Whether the segment that starts at this row has been read, and hasn't changed since. */
+  boolean isUnchanged(byte[] fromRow) {
+    Segment segment = segments.get(fromRow);
+    return segment != null && !segment.isUpdated();
+  }
+
   /**
    * Invalidates the segments that a batch has changed. Called by the apply thread before readers can see the batch.
    *
@@ -176,8 +192,8 @@ public final class RangeCache {
   private void invalidate(Segment segment, boolean isUpdate) {
     if (!isUpdate) {
       remove(segment);
-    } else if (segment.encoded() != null) {
-      put(segment.withoutValues());
+    } else if (!segment.isUpdated()) {
+      put(segment.updated());
     }
   }
 
@@ -271,7 +287,8 @@ public final class RangeCache {
     }
   }
 
-  synchronized long bytes() {
+  /** The heap size of the segments. */
+  public synchronized long bytes() {
     return bytes;
   }
 }

@@ -95,13 +95,16 @@ final class CachedRangeReaderTest {
   }
 
   @Test
-  void streamReadsEachRowOnceAndThenOnlyTheCache() {
+  void onlyRepeatedStreamCachesValues() {
     String value = "v".repeat(5_000);
     for (int i = 0; i < KEYS / 2; i++) {
       kv.put(String.format("k%05d", i), value);
     }
     long listed = kv.revision();
-    // Each key has two rows, because its value is large.
+    // Each key has two rows, because its value is large. The first stream also counts the keys
+    // after each chunk.
+    assertThat(rowsReadByStream(listed)).isBetween(KEYS, KEYS * 3 / 2);
+    assertThat(cache.bytes()).isLessThan(KEYS / 2 * 5_000 / 10);
     assertThat(rowsReadByStream(listed)).isBetween(KEYS, KEYS * 12 / 10);
     kv.put("k00700", "w");
     assertThat(rowsReadByStream(listed)).isLessThan(KEYS / 5);

@@ -45,6 +45,15 @@ class RangeCacheTest {
   }
 
   @Test
+  void segmentIsUnchangedFromItsReadUntilTheNextWrite() {
+    assertThat(cache.isUnchanged(row("b"))).isFalse();
+    add(cache, "b", "d", 7);
+    assertThat(cache.isUnchanged(row("b"))).isTrue();
+    write(cache, "c", 3, 8);
+    assertThat(cache.isUnchanged(row("b"))).isFalse();
+  }
+
+  @Test
   void deletingFirstKeyOfSegmentRemovesPreviousSegment() {
     add(cache, "a", "b", 7);
     add(cache, "b", "d", 7);
