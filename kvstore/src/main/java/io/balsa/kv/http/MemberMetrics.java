@@ -18,6 +18,7 @@ import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ServerVersion;
+import io.balsa.kv.state.CacheSizes;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
@@ -195,6 +196,7 @@ public final class MemberMetrics {
   }
 
   private void addStore(KvStateMachine state, long quotaBytes) {
+    addCaches(state);
     gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store on the disk.", state::dbSize);
     gauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
@@ -257,6 +259,21 @@ public final class MemberMetrics {
                     .forEach(
                         (reason, count) ->
                             counter.call(count, reason.name().toLowerCase(Locale.ROOT))))
+        .register(registry);
+  }
+
+  private void addCaches(KvStateMachine state) {
+    GaugeWithCallback.builder()
+        .name("balsa_cache_bytes")
+        .help("Memory that the caches of the store occupy.")
+        .labelNames("kind")
+        .callback(
+            gauge -> {
+              CacheSizes sizes = state.cacheSizes();
+              gauge.call(sizes.blocks(), "blocks");
+              gauge.call(sizes.values(), "values");
+              gauge.call(sizes.ranges(), "ranges");
+            })
         .register(registry);
   }
 

@@ -257,6 +257,13 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return store.liveBytes();
   }
 
+  public CacheSizes cacheSizes() {
+    return publisher.read(
+        now ->
+            new CacheSizes(
+                store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
+  }
+
   /**
    * Frees the disk space of deleted rows by rewriting the files. Blocks, while reads and writes continue. Throws
    * {@link io.balsa.raft.model.NodeStoppedException} if the state machine is closed before the method has finished.

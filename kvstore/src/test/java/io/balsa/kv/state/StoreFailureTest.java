@@ -168,6 +168,11 @@ final class StoreFailureTest {
     }
 
     @Override
+    public long cacheBytes() {
+      return 0;
+    }
+
+    @Override
     public long liveBytes() {
       return rows.liveBytes();
     }

@@ -72,6 +72,10 @@ final class CachedValues {
     this.valueBytesMax = bytesMax / VALUES_MIN;
   }
 
+  long bytes() {
+    return pages.bytes();
+  }
+
   /** Whether values can be added without evicting others. */
   boolean isFilling() {
     return pages.canGrow();

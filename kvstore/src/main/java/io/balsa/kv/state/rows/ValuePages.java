@@ -43,6 +43,11 @@ final class ValuePages {
     return freePages >= pagesFor(bytes);
   }
 
+  /** The allocated memory, including free pages. */
+  long bytes() {
+    return (long) chunks.size() * PAGES_PER_CHUNK * PAGE_BYTES;
+  }
+
   /** Whether memory is left that no value has used yet. */
   boolean canGrow() {
     return chunks.size() < chunksMax;

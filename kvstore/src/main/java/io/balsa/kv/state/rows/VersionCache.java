@@ -122,6 +122,11 @@ public final class VersionCache {
     return shardOf(checksum).hasRoomFor(row, checksum);
   }
 
+  /** The off-heap memory that has been allocated for values. */
+  public long valueBytes() {
+    return Arrays.stream(shards).mapToLong(VersionShard::valueBytes).sum();
+  }
+
   private static int checksum(byte[] row) {
     CRC32C crc = new CRC32C();
     crc.update(row, 0, row.length);

@@ -141,6 +141,10 @@ final class VersionShard {
         && (slot < 0 ? row.length <= KEY_BYTES_MAX : values[slot] != CachedValues.REJECTED);
   }
 
+  synchronized long valueBytes() {
+    return cachedValues.bytes();
+  }
+
   private VersionRow versionIn(int slot, @Nullable ByteString value) {
     int field = slot * FIELDS;
     HistoryPosition position = new HistoryPosition(fields[field], (int) fields[field + 1]);

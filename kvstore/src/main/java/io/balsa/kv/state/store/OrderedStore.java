@@ -72,6 +72,9 @@ public interface OrderedStore extends AutoCloseable {
   /** An estimate of the size without reclaimable space, in bytes; never 0. */
   long liveBytes();
 
+  /** The memory that cached parts of files occupy, in bytes. */
+  long cacheBytes();
+
   @Override
   void close();
 

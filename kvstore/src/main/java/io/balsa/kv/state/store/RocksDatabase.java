@@ -372,6 +372,10 @@ final class RocksDatabase {
     }
   }
 
+  long cacheBytes() {
+    return cache.getUsage();
+  }
+
   long property(String name) {
     try {
       return db.getAggregatedLongProperty(name);

@@ -293,6 +293,16 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
+  public long cacheBytes() {
+    RocksDatabase active = retainActive();
+    try {
+      return active.cacheBytes();
+    } finally {
+      active.release();
+    }
+  }
+
+  @Override
   public long liveBytes() {
     RocksDatabase active = retainActive();
     try {

@@ -151,6 +151,11 @@ public final class HeapStore implements OrderedStore {
   }
 
   @Override
+  public long cacheBytes() {
+    return 0;
+  }
+
+  @Override
   public long liveBytes() {
     return sizeBytes();
   }

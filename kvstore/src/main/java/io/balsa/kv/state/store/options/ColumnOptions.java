@@ -22,11 +22,17 @@ public final class ColumnOptions {
 
   private static final Duration REWRITE_DELAY = Duration.ofMinutes(30);
 
+  /**
+   * How persistently RocksDB removes the blocks of a deleted file from the block cache. By default, they remain until the cache
+   * is full, so that even a small store eventually occupies the whole cache.
+   */
+  private static final int UNCACHE_AGGRESSIVENESS = 10_000;
+
   private ColumnOptions() {}
 
   /** The hash index speeds up point lookups. {@link BaseLevel} sizes the levels. */
   public static ColumnFamilyOptions general(long memtableBytes, Cache cache, Filter filter) {
-    return common(new ColumnFamilyOptions(), memtableBytes)
+    return common(new Properties(), memtableBytes)
         .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
         .setTableFormatConfig(
             tableFormat(cache, filter)
@@ -50,19 +56,24 @@ public final class ColumnOptions {
   /**
    * RocksDB rewrites each bottommost file once no snapshot needs the file's sequence numbers. Without a delay, this
    * doubles the bytes written, although most history is compacted soon. But only such a rewrite drops the deleted rows
-   * that a compaction had to keep for a snapshot. The Java API has no setter for the delay, so it is set by name.
+   * that a compaction had to keep for a snapshot.
    */
-  private static ColumnFamilyOptions withDelayedRewrites() {
+  private static Properties withDelayedRewrites() {
     Properties properties = new Properties();
     properties.setProperty(
         "bottommost_file_compaction_delay", Long.toString(REWRITE_DELAY.toSeconds()));
-    ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
-    Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
-    return options;
+    return properties;
   }
 
-  /** Each memtable gets half of the configured size, because both memtables are flushed when one is full. */
-  private static ColumnFamilyOptions common(ColumnFamilyOptions options, long memtableBytes) {
+  /**
+   * Each memtable gets half of the configured size, because both memtables are flushed when one is full.
+   *
+   * @param properties the options for which the Java API has no setter
+   */
+  private static ColumnFamilyOptions common(Properties properties, long memtableBytes) {
+    properties.setProperty("uncache_aggressiveness", Integer.toString(UNCACHE_AGGRESSIVENESS));
+    ColumnFamilyOptions options = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
+    Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
     return options
         .setWriteBufferSize(memtableBytes / 2)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)

@@ -1,0 +1,41 @@
+package io.balsa.kv.state.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class BlockCacheTest {
+  private static final int ROWS = 1000;
+  private static final int VALUE_BYTES = 4000;
+
+  @ParameterizedTest
+  @ValueSource(chars = {'K', 'L'})
+  void blocksOfReplacedFilesLeaveTheCache(char table, @TempDir Path dir) {
+    try (RocksStore store =
+        RocksStore.open(dir, new RocksSettings(16 << 20, 64 << 20, (byte) 'L'))) {
+      for (int round = 0; round < 4; round++) {
+        StoreWrites writes = new StoreWrites();
+        for (int row = 0; row < ROWS; row++) {
+          writes.put(key(table, row), new byte[VALUE_BYTES]);
+        }
+        store.write(writes);
+        store.reclaim();
+        try (StoreSnapshot rows = store.snapshot()) {
+          for (int row = 0; row < ROWS; row++) {
+            assertThat(rows.get(key(table, row))).hasSize(VALUE_BYTES);
+          }
+        }
+      }
+      long liveBytes = ROWS * VALUE_BYTES;
+      assertThat(store.cacheBytes()).isBetween(liveBytes, 5 * liveBytes / 2);
+    }
+  }
+
+  private static byte[] key(char table, int row) {
+    return ByteBuffer.allocate(1 + Integer.BYTES).put((byte) table).putInt(row).array();
+  }
+}
