@@ -61,7 +61,13 @@ class KvBenchProcessIT {
     assertThat(lines)
         .extracting(line -> line.get("workload").getAsString())
         .containsExactly(
-            "mix", "list-500", "list-10000", "list-stream", "api-server-start", "renewals+lists");
+            "mix",
+            "list-500",
+            "list-10000",
+            "list-stream",
+            "api-server-start",
+            "writes+start",
+            "renewals+lists");
     assertThat(lines)
         .allMatch(
             line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);

@@ -2,11 +2,20 @@ package io.balsa.examples.process;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 
-/** The repository's root, and the executable of a member. Immutable. */
-public record Installation(Path root, Path server) {
+/** The repository's root, the executable of a member, and additional environment variables for it. Immutable. */
+public record Installation(Path root, Path server, Map<String, String> environment) {
   private static final String SERVER_VARIABLE = "BALSA_SERVER";
+
+  public Installation {
+    environment = Map.copyOf(environment);
+  }
+
+  public Installation(Path root, Path server) {
+    this(root, server, Map.of());
+  }
 
   /** Finds the server. {@code BALSA_SERVER} selects another executable, which must accept etcd's flags. */
   public static Installation find() {

@@ -10,14 +10,21 @@ import java.util.Map;
 /** Starts programs in the background. Their output is appended to their log files. Thread-safe. */
 public final class Launcher {
   private final Path server;
+  private final Map<String, String> environment;
 
   public Launcher(Path server) {
+    this(server, Map.of());
+  }
+
+  /** @param environment additional variables for each member */
+  public Launcher(Path server, Map<String, String> environment) {
     this.server = server;
+    this.environment = environment;
   }
 
   /** Starts the member and returns before it is ready. */
   public Process start(ClusterSpec cluster, MemberSpec member) {
-    return start(member, cluster.command(server, member), Map.of());
+    return start(member, cluster.command(server, member), environment);
   }
 
   /** Like {@link #start(ClusterSpec, MemberSpec)}, with an explicit command line and environment variables. */

@@ -49,7 +49,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Returns a cluster whose members aren't running yet: {@link #launch} starts them. Their files are kept. */
   public static LocalCluster stopped(Installation home, Path dir, ClusterSpec spec) {
-    return new LocalCluster(new Launcher(home.server()), spec, dir, true);
+    return new LocalCluster(new Launcher(home.server(), home.environment()), spec, dir, true);
   }
 
   private static LocalCluster start(
@@ -57,7 +57,8 @@ public final class LocalCluster implements AutoCloseable {
     for (int attempt = 1; ; attempt++) {
       ClusterSpec plaintext = ClusterSpec.onFreePorts(dir, count, flags);
       ClusterSpec spec = tls ? plaintext.withTls() : plaintext;
-      LocalCluster cluster = new LocalCluster(new Launcher(home.server()), spec, dir, keepsFiles);
+      LocalCluster cluster =
+          new LocalCluster(new Launcher(home.server(), home.environment()), spec, dir, keepsFiles);
       try {
         spec.members().forEach(cluster::launch);
         cluster.awaitAllHealthy();

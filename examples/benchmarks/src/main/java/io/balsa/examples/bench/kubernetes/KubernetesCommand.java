@@ -12,6 +12,7 @@ import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -23,7 +24,8 @@ import picocli.CommandLine.Option;
     description = {
       "Makes the calls of Kubernetes' API servers to three members on this machine. Alternates"
           + " between Balsa and etcd if etcd is installed. Needs no programs of Kubernetes. The"
-          + " objects have typical sizes and the storage format of Kubernetes."
+          + " objects have typical sizes and the storage format of Kubernetes. etcd runs with GOGC=400,"
+          + " unless this variable is set."
     },
     footerHeading = "%nFigures (medians of the rounds):%n",
     footer = {
@@ -47,8 +49,10 @@ import picocli.CommandLine.Option;
           + " leases, updates of nodes and",
       "pods, events, reads, lists, compaction), list-500, list-10000 and list-stream (all pods, in"
           + " pages or with RangeStream),",
-      "api-server-start (lists and watches all resources), renewals+lists (lease renewals while ten"
-          + " clients list all pods).",
+      "api-server-start (lists and watches all resources), writes+start (the same after writes to a"
+          + " twentieth of the nodes and pods;",
+      "P50 and P99 exclude the writes), renewals+lists (lease renewals while ten clients list all"
+          + " pods).",
       "docs/scale.md describes the model."
     })
 public final class KubernetesCommand extends BenchCommand {
@@ -76,6 +80,11 @@ public final class KubernetesCommand extends BenchCommand {
           Column.number("quietP99Millis", "QUIET P99", 2),
           Column.number("toQuiet", "×QUIET", 2));
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
+
+  /** With fewer garbage collections, etcd needs more memory, but 15 to 25 % less CPU time for these workloads. */
+  private static final Map<String, String> ETCD_ENVIRONMENT =
+      Map.of("GOGC", System.getenv().getOrDefault("GOGC", "400"));
+
   private static final int CONNECTIONS = 30;
   private static final int FLOOD_CLIENTS = 10;
   private static final int LIST_CLIENTS = 4;
@@ -154,14 +163,15 @@ public final class KubernetesCommand extends BenchCommand {
             new ListWorkload(clusters, LIST_CLIENTS, 500),
             new ListWorkload(clusters, LIST_CLIENTS, 10_000),
             new ListWorkload(clusters, LIST_CLIENTS, ObjectList.STREAM),
-            new RestartWorkload(clusters, ObjectList.STREAM),
+            new RestartWorkload(clusters, false),
+            new RestartWorkload(clusters, true),
             new FloodWorkload(clusters, FLOOD_CLIENTS)));
   }
 
   /** Starts a cluster of each system and adds it to {@code all}, also if a later one fails. */
   private Comparison open(Report report, List<String> systems, List<Subject> all) {
     int first = all.size();
-    options.open(report, systems, FLAGS, all);
+    options.open(report, systems, FLAGS, ETCD_ENVIRONMENT, all);
     List<Subject> subjects = List.copyOf(all.subList(first, all.size()));
     if (subjects.stream().anyMatch(subject -> subject.cluster().isEmpty())) {
       throw new ExampleException("bench kubernetes can't use a running cluster");

@@ -10,11 +10,23 @@ final class Repetition {
   private static final long ERRORS_MAX = 500;
 
   private final Tally tally;
+  private final Consumer<StoreCalls.Reply> preparation;
   private final Consumer<StoreCalls.Reply> operation;
 
-  private Repetition(Tally tally, Consumer<StoreCalls.Reply> operation) {
+  private Repetition(
+      Tally tally, Consumer<StoreCalls.Reply> preparation, Consumer<StoreCalls.Reply> operation) {
     this.tally = tally;
+    this.preparation = preparation;
     this.operation = operation;
+  }
+
+  /** Starts one client. A preparation, which isn't part of the latency, precedes each of its operations. */
+  static void start(
+      Connections connections,
+      Tally tally,
+      Consumer<StoreCalls.Reply> preparation,
+      Consumer<StoreCalls.Reply> operation) {
+    connections.thread().execute(new Repetition(tally, preparation, operation)::next);
   }
 
   /** Starts the clients. They stop with the tally. */
@@ -25,7 +37,7 @@ final class Repetition {
         .execute(
             () -> {
               for (int client = 0; client < clients; client++) {
-                new Repetition(tally, operation).next();
+                new Repetition(tally, reply -> reply.ended("", 0), operation).next();
               }
             });
   }
@@ -35,6 +47,18 @@ final class Repetition {
       tally.clientEnded();
       return;
     }
+    preparation.accept(
+        (error, value) -> {
+          if (error.isEmpty()) {
+            measure();
+          } else {
+            tally.failed(error);
+            next();
+          }
+        });
+  }
+
+  private void measure() {
     long start = System.nanoTime();
     operation.accept(
         (error, value) -> {

@@ -5,6 +5,7 @@ import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -60,12 +61,16 @@ public final class ComparisonOptions {
    * @param subjects receives the systems; the caller must close them, also after an exception
    */
   public void open(
-      Report report, List<String> systems, List<String> flags, List<Subject> subjects) {
+      Report report,
+      List<String> systems,
+      List<String> flags,
+      Map<String, String> etcdEnvironment,
+      List<Subject> subjects) {
     List<String> all = new ArrayList<>(flags);
     all.addAll(serverFlags);
     for (String system : systems) {
       report.progress("starting " + system);
-      subjects.add(Subject.open(system, all));
+      subjects.add(Subject.open(system, all, etcdEnvironment));
     }
   }
 }

@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
@@ -57,11 +58,19 @@ public final class Connections implements AutoCloseable {
               .directExecutor()
               .disableRetry() // gRPC's retry support costs CPU time for every message.
               .eventLoopGroup(thread)
-              .channelType(epoll ? EpollSocketChannel.class : NioSocketChannel.class)
+              .channelFactory(() -> newChannel(epoll, tls), InetSocketAddress.class)
               .maxInboundMessageSize(ANSWER_BYTES_MAX)
               .build());
     }
     return connections;
+  }
+
+  private static Channel newChannel(boolean epoll, boolean tls) {
+    Channel channel = epoll ? new EpollSocketChannel() : new NioSocketChannel();
+    if (!tls) {
+      channel.pipeline().addFirst(new FrameAligner());
+    }
+    return channel;
   }
 
   /** Uses the JDK's TLS, because BoringSSL refuses the certificates of etcd's {@code --auto-tls} (P-521 keys). */

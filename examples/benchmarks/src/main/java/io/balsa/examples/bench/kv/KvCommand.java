@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -95,7 +96,7 @@ public final class KvCommand extends BenchCommand {
     List<Workload> workloads = withChosenClients(options.select(Catalogue.all()));
     List<Subject> subjects = new ArrayList<>();
     try {
-      options.open(report, options.targets(report), FLAGS, subjects);
+      options.open(report, options.targets(report), FLAGS, Map.of(), subjects);
       report.begin(COLUMNS);
       Comparison comparison = new Comparison(report, subjects, conns, options.rounds(), isQuick());
       Set<String> warm = new HashSet<>();

@@ -31,6 +31,10 @@ final class QuietLoad {
   private final int calls;
   private final Tally tally;
   private final CountDownLatch created = new CountDownLatch(WATCHES);
+
+  /** Each key has exactly one watch, so each put causes one event. */
+  private final CountDownLatch missingEvents;
+
   private int started;
 
   QuietLoad(Connections connections, Duration duration) {
@@ -38,14 +42,15 @@ final class QuietLoad {
     this.channels = connections.roundRobin();
     this.calls = Math.toIntExact(Math.max(1, duration.dividedBy(INTERVAL)));
     this.tally = new Tally(calls);
+    this.missingEvents = new CountDownLatch((calls + CALLS_PER_PUT - 1) / CALLS_PER_PUT);
   }
 
-  /** Returns when all calls have ended. The watches end with the connections. */
+  /** Returns when all calls have ended and all events have arrived. The watches end with the connections. */
   Tally run() {
     for (int i = 0; i < WATCHES; i++) {
       watch(i);
     }
-    awaitWatches();
+    await(created, "watches couldn't be created");
     tally.measure();
     ScheduledFuture<?> timer =
         connections
@@ -54,6 +59,9 @@ final class QuietLoad {
     try {
       tally.awaitIdle(
           INTERVAL.multipliedBy(calls).toSeconds() + WAIT_SECONDS_MAX, TimeUnit.SECONDS);
+      if (tally.errors() == 0) {
+        await(missingEvents, "events didn't arrive");
+      }
     } finally {
       tally.stop();
       timer.cancel(false);
@@ -76,6 +84,10 @@ final class QuietLoad {
             created.countDown();
           } else if (events == EventCount.CANCELED) {
             tally.failed("a watch was canceled");
+          } else {
+            for (int event = 0; event < events; event++) {
+              missingEvents.countDown();
+            }
           }
         },
         status -> {
@@ -85,10 +97,10 @@ final class QuietLoad {
         });
   }
 
-  private void awaitWatches() {
+  private static void await(CountDownLatch latch, String problem) {
     try {
-      if (!created.await(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
-        throw new ExampleException(created.getCount() + " watches couldn't be created");
+      if (!latch.await(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
+        throw new ExampleException(latch.getCount() + " " + problem);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

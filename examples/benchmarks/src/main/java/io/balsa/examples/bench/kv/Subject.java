@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -44,12 +45,12 @@ public final class Subject implements AutoCloseable {
     return target.endsWith(TLS);
   }
 
-  private static Installation etcd() {
+  private static Installation etcd(Map<String, String> environment) {
     Path server =
         Programs.onPath(ETCD)
             .orElseThrow(
                 () -> new ExampleException("etcd isn't on the PATH (Debian package: etcd-server)"));
-    return new Installation(Installation.rootDir(), server);
+    return new Installation(Installation.rootDir(), server, environment);
   }
 
   private static Subject start(
@@ -77,9 +78,19 @@ public final class Subject implements AutoCloseable {
 
   /** Like {@link #open(String, List)}, with the given number of members for a new cluster. */
   public static Subject open(String target, int members, List<String> flags) {
+    return open(target, members, flags, Map.of());
+  }
+
+  /** Like {@link #open(String, List)}, with additional environment variables for etcd. */
+  static Subject open(String target, List<String> flags, Map<String, String> etcdEnvironment) {
+    return open(target, MEMBERS, flags, etcdEnvironment);
+  }
+
+  private static Subject open(
+      String target, int members, List<String> flags, Map<String, String> etcdEnvironment) {
     return switch (target) {
       case BALSA, BALSA + TLS -> start(target, Installation.find(), members, flags);
-      case ETCD, ETCD + TLS -> start(target, etcd(), members, flags);
+      case ETCD, ETCD + TLS -> start(target, etcd(etcdEnvironment), members, flags);
       default -> at(target);
     };
   }
