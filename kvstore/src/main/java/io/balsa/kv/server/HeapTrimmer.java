@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 final class HeapTrimmer implements Runnable {
   private static final long PERIOD_SECONDS = 5;
 
-  /** Larger heaps are left alone, because their collection could take as long as an election timeout. */
-  private static final long HEAP_BYTES_MAX = 1L << 30;
+  /** The default size. Larger heaps are left alone, because their collection could take as long as an election timeout. */
+  private static final long HEAP_BYTES_MAX = 512L << 20;
 
   /** The heap is collected when it has grown by this factor. */
   private static final double GROWTH_MAX = 1.5;

@@ -50,9 +50,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
    * {@code -Dlogback.configurationFile} replaces the whole configuration.
    */
   public static void use(LogSettings settings) {
-    boolean isTooLate = isLoaded;
     chosen = settings;
-    if (isTooLate
+    if (isLoaded
         && System.getProperty(OWN_FILE) == null
         && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
       context.reset();
