@@ -18,7 +18,7 @@ final class SimulatorTest {
   /** The minimum number of crash points. The command-line simulator expects all of them in a thousand seeds. */
   private static final int POINTS_MIN = CrashPoint.values().length * 3 / 4;
 
-  private static final int SEEDS = 100;
+  private static final int SEEDS = 140;
 
   private static final int SESSION_SEEDS = 15;
 
