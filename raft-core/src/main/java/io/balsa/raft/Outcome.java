@@ -14,7 +14,7 @@ public sealed interface Outcome<R> {
   /** The command has no effect: the state machine refused it with an exception, whose message is {@code reason}. */
   record Refused<R>(String reason) implements Outcome<R> {}
 
-  /** The command isn't in the log and never will be. The command can safely be proposed again. */
+  /** The command will never be committed. It can safely be proposed again. */
   record Rejected<R>(RejectReason reason, Optional<NodeId> leader) implements Outcome<R> {}
 
   /** The command may have been applied, or may be applied later. Propose it again only if it is idempotent. */

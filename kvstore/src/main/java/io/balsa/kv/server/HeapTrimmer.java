@@ -20,7 +20,7 @@ final class HeapTrimmer implements Runnable {
   /** The heap is collected when it has grown by this factor. */
   private static final double GROWTH_MAX = 1.5;
 
-  /** The time between two collections, as a multiple of the duration of the first one. The pauses then don't affect the p99. */
+  /** The minimum time between two collections, as a multiple of the duration of the first one. */
   static final int PAUSE_FACTOR = 500;
 
   /** A heap that remains large is collected again after this time, because its data may no longer be live. */

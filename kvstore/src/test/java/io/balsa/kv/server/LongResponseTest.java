@@ -85,6 +85,17 @@ final class LongResponseTest {
   }
 
   @Test
+  void metricShowsThatResponseIsCached() {
+    String cachedRanges = "balsa_cache_bytes{kind=\"ranges\"} ";
+    assertThat(metrics()).contains(cachedRanges + "0");
+    for (int key = 0; key < 1000; key++) {
+      var unused = client.put("small/" + key, "v");
+    }
+    assertThat(client.kv().range(ALL).getKvsCount()).isEqualTo(values.size() + 1000);
+    assertThat(metrics()).contains(cachedRanges).doesNotContain(cachedRanges + "0");
+  }
+
+  @Test
   void unreadResponseIsNotCopiedAndCanBeCancelled() throws Exception {
     long before = directBytes();
     CompletableFuture<Void> started = new CompletableFuture<>();

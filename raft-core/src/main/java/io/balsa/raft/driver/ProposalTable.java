@@ -26,10 +26,9 @@ final class ProposalTable<R> {
    *                    ▼                              ▼
    *              rejected, unknown                 unknown
    *
-   * Results are matched to proposals by term and index, never by index alone: if two leaders have accepted different
-   * proposals at the same index, both remain pending until an entry is applied at this index. That entry determines
-   * both outcomes. Terms never decrease along the log, so an applied entry of a later term also supersedes all proposals
-   * that wait for higher indexes. Otherwise, they would time out in a quiet group.
+   * Results are matched to proposals by term and index, never by index alone, because two leaders may have accepted
+   * different proposals at the same index. Terms never decrease along the log, so an applied entry also supersedes all
+   * proposals of earlier terms that wait for higher indexes. Otherwise, they would time out in a quiet group.
    *
    * Messages can overtake each other, so a follower may apply its own proposal before the leader's ProposeAccepted
    * message arrives. While any proposal is undecided, the latest results are therefore kept (RecentResults). A proposal

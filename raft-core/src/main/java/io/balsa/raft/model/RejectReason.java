@@ -1,6 +1,6 @@
 package io.balsa.raft.model;
 
-/** The reason why a request was rejected. A rejected command isn't in the log and never will be. */
+/** The reason why a request was rejected. A rejected command will never be committed. */
 public enum RejectReason {
   NO_LEADER("no leader is known"),
   NOT_LEADER("the node is no longer the leader"),

@@ -81,7 +81,7 @@ public final class KubernetesCommand extends BenchCommand {
           Column.number("toQuiet", "×QUIET", 2));
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
 
-  /** With fewer garbage collections, etcd needs more memory, but 15 to 25 % less CPU time for these workloads. */
+  /** With fewer garbage collections, etcd needs more memory, but up to 25 % less CPU time for these workloads. */
   private static final Map<String, String> ETCD_ENVIRONMENT =
       Map.of("GOGC", System.getenv().getOrDefault("GOGC", "400"));
 
