@@ -185,6 +185,7 @@ final class MaintenanceTest {
   private static void fill(MemberClient member) {
     Random random = new Random(3);
     StatusRuntimeException refusal = null;
+    long storedBytes = 0;
     for (int i = 0; refusal == null; i++) {
       byte[] value = new byte[50_000];
       random.nextBytes(value);
@@ -192,11 +193,13 @@ final class MaintenanceTest {
           putRequest("fill/" + i, "").toBuilder().setValue(ByteString.copyFrom(value)).build();
       try {
         assertThat(member.kv().put(put).getHeader().getRevision()).isGreaterThan(1);
+        storedBytes += value.length;
       } catch (StatusRuntimeException e) {
         refusal = e;
       }
     }
     assertThat(refusal.getStatus().getDescription()).isEqualTo(KvError.NO_SPACE.text());
+    assertThat(storedBytes).as("too much for the alarm to be disarmed").isGreaterThan(3_600_000);
     await(() -> !alarm(member, AlarmAction.GET, 0, AlarmType.NOSPACE).isEmpty());
   }
 

@@ -283,13 +283,7 @@ public final class RocksStore implements OrderedStore {
 
   @Override
   public long sizeBytes() {
-    RocksDatabase active = retainActive();
-    try {
-      long files = active.property("rocksdb.total-sst-files-size");
-      return Math.max(1, files + active.property("rocksdb.cur-size-all-mem-tables"));
-    } finally {
-      active.release();
-    }
+    return withMemtables("rocksdb.total-sst-files-size");
   }
 
   @Override
@@ -304,10 +298,20 @@ public final class RocksStore implements OrderedStore {
 
   @Override
   public long liveBytes() {
+    return withMemtables("rocksdb.estimate-live-data-size");
+  }
+
+  /** Adds the memtables to a size of the files. A flush between the two readings would hide rows, so it causes a retry. */
+  private long withMemtables(String filesProperty) {
     RocksDatabase active = retainActive();
     try {
-      long files = active.property("rocksdb.estimate-live-data-size");
-      return Math.max(1, files + active.property("rocksdb.cur-size-all-mem-tables"));
+      while (true) {
+        long files = active.property(filesProperty);
+        long memtables = active.property("rocksdb.cur-size-all-mem-tables");
+        if (files == active.property(filesProperty)) {
+          return Math.max(1, files + memtables);
+        }
+      }
     } finally {
       active.release();
     }

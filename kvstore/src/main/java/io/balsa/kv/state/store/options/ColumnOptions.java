@@ -28,6 +28,12 @@ public final class ColumnOptions {
    */
   private static final int UNCACHE_AGGRESSIVENESS = 10_000;
 
+  /**
+   * The unit in which a memtable grows, and in which it counts against the storage quota. With RocksDB's default of 1 MiB, a
+   * store would reject writes up to 2 MiB below its quota.
+   */
+  private static final long ARENA_BLOCK_BYTES = 128 << 10;
+
   private ColumnOptions() {}
 
   /** The hash index speeds up point lookups. {@link BaseLevel} sizes the levels. */
@@ -76,6 +82,7 @@ public final class ColumnOptions {
     Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
     return options
         .setWriteBufferSize(memtableBytes / 2)
+        .setArenaBlockSize(ARENA_BLOCK_BYTES)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setLevelCompactionDynamicLevelBytes(true);
   }
