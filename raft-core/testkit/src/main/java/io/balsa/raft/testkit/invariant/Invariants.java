@@ -25,6 +25,7 @@ public final class Invariants implements Property {
   private final CommittedLog committed = new CommittedLog(lostDisks);
 
   private final CommittedOnQuorum committedOnQuorum;
+  private final CandidateCompleteness candidateCompleteness;
   private final CommittedStays committedStays;
   private final MembershipSteps membershipSteps = new MembershipSteps();
   private final StateMachineSafety stateMachineSafety;
@@ -41,6 +42,7 @@ public final class Invariants implements Property {
   public Invariants(ClusterView cluster) {
     leaderCompleteness = new LeaderCompleteness(committed);
     committedOnQuorum = new CommittedOnQuorum(cluster, committed);
+    candidateCompleteness = new CandidateCompleteness(cluster, committed);
     committedStays = new CommittedStays(cluster, committed);
     stateMachineSafety = new StateMachineSafety(committed);
     matchIsDurable = new MatchIsDurable(cluster, lostDisks);
@@ -78,6 +80,7 @@ public final class Invariants implements Property {
     leaderCompleteness.onStepped(node);
     committed.onStepped(node);
     committedOnQuorum.onStepped(node);
+    candidateCompleteness.onStepped(node);
     committedStays.onStepped(node);
     matchIsDurable.onStepped(node);
     commitGrows.onStepped(node);

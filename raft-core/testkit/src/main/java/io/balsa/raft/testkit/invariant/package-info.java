@@ -8,6 +8,7 @@
  * <tr><td>{@link io.balsa.raft.testkit.invariant.AppendOnlyLeader}</td><td>paper §5.3, Figure 3</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.LogMatching}</td><td>paper §5.3, Figure 3</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.LeaderCompleteness}</td><td>paper §5.4, Figure 3</td></tr>
+ * <tr><td>{@link io.balsa.raft.testkit.invariant.CandidateCompleteness}</td><td>paper §5.4.1, Figure 8</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.StateMachineSafety}</td><td>paper §5.4.3, Figure 3</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.CommittedOnQuorum}</td><td>paper §5.3, thesis §10.2.1 (durable, not only received)</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.CommittedStays}</td><td>paper §5.4 (the basic guarantee)</td></tr>
