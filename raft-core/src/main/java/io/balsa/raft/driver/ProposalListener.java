@@ -18,7 +18,7 @@ public interface ProposalListener<R> {
   /** The state machine has refused the command, which has no effect. Never called for membership changes. */
   void onRefused(String reason);
 
-  /** The command isn't in the log and never will be. */
+  /** The command will never be committed. */
   void onRejected(RejectReason reason, Optional<NodeId> leader);
 
   /** The command may have been applied, may still be applied, or may be lost. */

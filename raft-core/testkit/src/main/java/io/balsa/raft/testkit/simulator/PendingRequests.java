@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** The pending client requests of one incarnation of a node. Each request gets exactly one outcome. */
 final class PendingRequests {
@@ -57,6 +58,9 @@ final class PendingRequests {
   private long lastChangeId;
 
   private long lastReadId;
+
+  /** The term of the last entry that this incarnation has applied. */
+  private long appliedTerm;
 
   private final List<Proposal> arrived = new ArrayList<>();
   private final TreeMap<Long, Consumer<Outcome<Object>>> undecided = new TreeMap<>();
@@ -168,6 +172,8 @@ final class PendingRequests {
     AppliedEntry entry = applied.get(id.index());
     if (world.has(PlantedBug.ACKNOWLEDGES_WHEN_APPENDED)) {
       client.accept(new Outcome.Committed<>(id, ""));
+    } else if (id.index() > node.applier().appliedIndex() && id.term() < appliedTerm) {
+      supersede(waiter);
     } else if (id.index() > node.applier().appliedIndex()) {
       accepted.computeIfAbsent(id.index(), index -> new ArrayList<>()).add(waiter);
     } else if (entry != null) {
@@ -184,6 +190,24 @@ final class PendingRequests {
     if (waiters != null) {
       waiters.forEach(waiter -> complete(waiter, appliedEntry));
     }
+    if (entry.id().term() > appliedTerm) {
+      appliedTerm = entry.id().term();
+      supersedeEarlierTerms();
+    }
+  }
+
+  /** Terms never decrease along the log, so a proposal of an earlier term can't be committed after the applied entry. */
+  private void supersedeEarlierTerms() {
+    Predicate<AwaitedEntry> isEarlier = waiter -> waiter.id().term() < appliedTerm;
+    List<AwaitedEntry> superseded =
+        accepted.values().stream().flatMap(List::stream).filter(isEarlier).toList();
+    accepted.values().forEach(waiters -> waiters.removeIf(isEarlier));
+    accepted.values().removeIf(List::isEmpty);
+    superseded.forEach(this::supersede);
+  }
+
+  private void supersede(AwaitedEntry waiter) {
+    waiter.client().accept(new Outcome.Rejected<>(RejectReason.SUPERSEDED, Optional.empty()));
   }
 
   private void complete(AwaitedEntry waiter, AppliedEntry entry) {
@@ -192,7 +216,7 @@ final class PendingRequests {
     } else if (world.has(PlantedBug.COMMITTED_BY_INDEX)) {
       waiter.client().accept(new Outcome.Committed<>(waiter.id(), entry.result()));
     } else {
-      waiter.client().accept(new Outcome.Rejected<>(RejectReason.SUPERSEDED, Optional.empty()));
+      supersede(waiter);
     }
   }
 
@@ -263,8 +287,8 @@ final class PendingRequests {
 
   /**
    * Returns a description of the pending requests, or empty if there are none. Ignores proposals that a deposed leader
-   * accepted at an index beyond the current end of the log. The outcome of such a proposal remains unknown until the
-   * log has grown past the proposal's index.
+   * accepted at an index beyond the current end of the log. The outcome of such a proposal remains unknown if the
+   * node has been removed, or has received the later term only in a snapshot.
    */
   Optional<String> describePending() {
     boolean allApplied = accepted.headMap(node.applier().appliedIndex(), true).isEmpty();
