@@ -39,6 +39,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   private final LongSupplier nanoClock;
   private final ClientMemory memory;
   private final HubInbox inbox;
+  private final PreviousVersions previousVersions;
   private final WatchDispatcher core;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private volatile boolean closing;
@@ -66,7 +67,8 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.config = config;
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax());
-    this.core = new WatchDispatcher(source, config, headers);
+    this.previousVersions = new PreviousVersions(source);
+    this.core = new WatchDispatcher(source, previousVersions, config, headers);
     this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
     this.thread = new Thread(this::run, "watch-hub");
     thread.setDaemon(true);
@@ -112,6 +114,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
       failure = e;
     } finally {
       closing = true;
+      previousVersions.close();
       try {
         endStreams();
       } finally {
