@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,27 @@ class KvBenchProcessIT {
     assertThat(lines)
         .allMatch(
             line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);
+  }
+
+  @Test
+  void profileContainsThreadsAndARecordingOfEachMember() throws IOException {
+    Path profiles = temporary.resolve("profiles");
+    QuickBench.run(
+        temporary,
+        "kv",
+        "--target=balsa",
+        "--only=put",
+        "--clients=1",
+        "--seconds=0.5",
+        "--warm-up=0",
+        "--profile=" + profiles);
+
+    String name = "put-1-clients-256-bytes-balsa-";
+    assertThat(profiles.resolve(name + "threads.txt")).content().contains("%  kv-client");
+    for (String member : List.of("n1", "n2", "n3")) {
+      assertThat(RecordingFile.readAllEvents(profiles.resolve(name + member + ".jfr")))
+          .isNotEmpty();
+    }
   }
 
   @Test

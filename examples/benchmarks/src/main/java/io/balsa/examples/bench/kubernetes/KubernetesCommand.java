@@ -4,6 +4,7 @@ import io.balsa.examples.bench.kv.Comparison;
 import io.balsa.examples.bench.kv.ComparisonOptions;
 import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Workload;
+import io.balsa.examples.bench.profile.Profiler;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Ratios;
@@ -13,6 +14,7 @@ import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -136,16 +138,22 @@ public final class KubernetesCommand extends BenchCommand {
     atLeast("--pods", size.pods(), clientCount);
     scales.forEach(scale -> atLeast("--scale", scale, 1));
     List<String> systems = options.targets(report);
+    Optional<Profiler> profiler = options.profiler(systems);
     report.begin(COLUMNS);
     List<Subject> all = new ArrayList<>();
     try {
       List<Scale> opened = new ArrayList<>();
       for (int scale : scales) {
         List<Workload> workloads = workloads(report, size.times(scale), clientCount);
-        opened.add(new Scale(open(report, systems, all), workloads));
+        opened.add(new Scale(size.times(scale).nodes(), open(report, systems, all), workloads));
       }
       for (int workload = 0; workload < opened.get(0).workloads.size(); workload++) {
         measure(report, opened, workload);
+        for (Scale scale : opened) {
+          Workload measured = scale.workloads.get(workload);
+          String name = measured.name() + "-" + scale.nodes + "-nodes";
+          profiler.ifPresent(to -> scale.comparison.profile(measured, to, name));
+        }
       }
     } finally {
       all.forEach(Subject::close);
@@ -153,7 +161,7 @@ public final class KubernetesCommand extends BenchCommand {
   }
 
   /** The clusters of all systems with one number of objects. */
-  private record Scale(Comparison comparison, List<Workload> workloads) {}
+  private record Scale(int nodes, Comparison comparison, List<Workload> workloads) {}
 
   private List<Workload> workloads(Report report, ClusterSize size, int clientCount) {
     SimulatedClusters clusters = new SimulatedClusters(size, report);

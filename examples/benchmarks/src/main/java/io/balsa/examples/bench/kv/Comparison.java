@@ -1,9 +1,11 @@
 package io.balsa.examples.bench.kv;
 
+import io.balsa.examples.bench.profile.Profiler;
 import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.examples.process.LocalCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -58,6 +60,43 @@ public final class Comparison {
     measurement.rows().forEach(report::add);
   }
 
+  /**
+   * Profiles a workload that has been measured. A recording takes CPU time itself, so the threads are compared in a
+   * separate round.
+   *
+   * @param name the start of the files' names
+   */
+  public void profile(Workload workload, Profiler profiler, String name) {
+    for (Subject subject : subjects) {
+      report.progress(workload.title() + ", profiling: " + subject.name());
+      LocalCluster cluster = subject.cluster().orElseThrow();
+      String prefix = name + "-" + subject.name();
+      boolean isEtcd = subject.name().equals(Subject.ETCD);
+      try (Connections connections = connect(subject, workload)) {
+        Runnable round =
+            () -> {
+              var unused = workload.run(subject, connections, span());
+            };
+        if (!isEtcd) { // Go doesn't name its threads.
+          profiler.writeThreadShares(prefix, cluster, round);
+        }
+        Profiler.Format format = isEtcd ? Profiler.Format.PPROF : Profiler.Format.FLIGHT_RECORDER;
+        if (!profiler.record(prefix, cluster, format, measured, round)) {
+          report.say(prefix + ": no recording, because this package has no Flight Recorder");
+        }
+      }
+    }
+  }
+
+  private Span span() {
+    return new Span(measured.dividedBy(4), measured);
+  }
+
+  private Connections connect(Subject subject, Workload workload) {
+    int members = subject.endpoints().size();
+    return subject.connect(Math.min(connectionsMax, Math.max(members, workload.clients())));
+  }
+
   /** The rounds of one workload. The rounds of several measurements can alternate. */
   public final class Measurement {
     private final Workload workload;
@@ -75,19 +114,16 @@ public final class Comparison {
     /** Runs the workload once against each cluster. */
     public void nextRound() {
       round++;
-      Span span = new Span(measured.dividedBy(4), measured);
       for (Subject subject : subjects) {
         report.progress(
             workload.title() + ", round " + round + " of " + rounds + ": " + subject.name());
-        int members = subject.endpoints().size();
-        int connectionCount = Math.min(connectionsMax, Math.max(members, workload.clients()));
-        try (Connections connections = subject.connect(connectionCount)) {
+        try (Connections connections = connect(subject, workload)) {
           if (round == 1) {
             workload.prepare(subject, connections);
           }
           results
               .computeIfAbsent(subject.name(), name -> new ArrayList<>())
-              .add(workload.run(subject, connections, span));
+              .add(workload.run(subject, connections, span()));
         }
       }
     }

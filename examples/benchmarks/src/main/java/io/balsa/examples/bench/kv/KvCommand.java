@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.kv;
 
+import io.balsa.examples.bench.profile.Profiler;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
@@ -9,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -94,9 +96,11 @@ public final class KvCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     List<Workload> workloads = withChosenClients(options.select(Catalogue.all()));
+    List<String> systems = options.targets(report);
+    Optional<Profiler> profiler = options.profiler(systems);
     List<Subject> subjects = new ArrayList<>();
     try {
-      options.open(report, options.targets(report), FLAGS, Map.of(), subjects);
+      options.open(report, systems, FLAGS, Map.of(), subjects);
       report.begin(COLUMNS);
       Comparison comparison = new Comparison(report, subjects, conns, options.rounds(), isQuick());
       Set<String> warm = new HashSet<>();
@@ -105,6 +109,14 @@ public final class KvCommand extends BenchCommand {
           comparison.warmUp(busiest(workload.name()));
         }
         comparison.measure(workload);
+        String name =
+            workload.name()
+                + "-"
+                + workload.clients()
+                + "-clients-"
+                + workload.valueBytes()
+                + "-bytes";
+        profiler.ifPresent(to -> comparison.profile(workload, to, name));
       }
     } finally {
       subjects.forEach(Subject::close);

@@ -80,8 +80,12 @@ public record Usage(long cpuMicros, long residentBytes) {
   }
 
   private static Usage read(Path process) throws IOException {
-    long ticks = ticks(process, UTIME);
-    return new Usage(ticks * MICROS_PER_TICK, field(process.resolve("status"), "VmRSS:") * KIB);
+    return new Usage(cpuMicros(process), field(process.resolve("status"), "VmRSS:") * KIB);
+  }
+
+  /** @param task the directory of a process or thread in {@code /proc} */
+  static long cpuMicros(Path task) throws IOException {
+    return ticks(task, UTIME) * MICROS_PER_TICK;
   }
 
   private static long field(Path file, String name) throws IOException {

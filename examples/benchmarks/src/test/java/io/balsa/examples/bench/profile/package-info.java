@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.examples.bench.profile;
+
+import org.jspecify.annotations.NullMarked;
