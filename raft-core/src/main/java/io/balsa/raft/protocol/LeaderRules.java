@@ -16,6 +16,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.RoleState.Removal;
 import io.balsa.raft.protocol.read.ReadIndexRounds;
 import io.balsa.raft.protocol.replication.Progress;
 import java.util.List;
@@ -196,7 +197,7 @@ final class LeaderRules {
     }
     progress.onContact(state.now);
     if (progress.mayCheckAppends(state.now, state.config.heartbeatIntervalNanos())) {
-      checkAppends(from, progress);
+      checkAppends(leader, from, progress);
     }
     leader.reads.onResponse(from, response.readSequence());
     leader.lease.onResponse(from, response.readSequence());
@@ -212,14 +213,14 @@ final class LeaderRules {
    * acknowledged entry, which requires a snapshot (trap S7). Called at most once per heartbeat interval, because
    * ReadIndex rounds cause many heartbeat responses.
    */
-  private void checkAppends(NodeId from, Progress progress) {
+  private void checkAppends(LeaderState leader, NodeId from, Progress progress) {
     progress.resumeProbing();
     boolean hasUnacknowledged =
         progress.mode() == Progress.Mode.REPLICATE
             && progress.acknowledged() < progress.nextIndex() - 1;
     if (hasUnacknowledged && state.log.hasTermAt(progress.nextIndex() - 1)) {
       EntryId prev = state.log.idAt(progress.nextIndex() - 1);
-      sendAppend(from, prev, prev, progress.commitSent());
+      sendAppend(leader, from, prev, prev, progress.commitSent());
     } else if (hasUnacknowledged) {
       progress.onCompactedPast();
     }
@@ -246,16 +247,22 @@ final class LeaderRules {
     }
   }
 
-  private void sendAppend(NodeId to, EntryId prev, EntryId last, long commitIndex) {
-    boolean toWitness = state.membership().isWitness(to);
+  private void sendAppend(
+      LeaderState leader, NodeId to, EntryId prev, EntryId last, long commitIndex) {
+    boolean toWitness = state.membership().isWitness(to) || isRemovedWitness(leader, to);
     state.outbox.send(new Send.Append(to, state.term(), prev, last, commitIndex, toWitness));
+  }
+
+  private static boolean isRemovedWitness(LeaderState leader, NodeId node) {
+    Removal removal = leader.removals.get(node);
+    return removal != null && removal.isWitness();
   }
 
   private void replicateTo(LeaderState leader, NodeId to, Progress progress) {
     while (!progress.isPaused()) {
       long prevIndex = progress.nextIndex() - 1;
       if (!state.log.hasTermAt(prevIndex)) {
-        sendSnapshot(to, progress);
+        sendSnapshot(leader, to, progress);
         return;
       }
       long commitIndex = state.positions.commitIndex();
@@ -264,7 +271,7 @@ final class LeaderRules {
       if (!hasUpdate && progress.mode() == Progress.Mode.REPLICATE) {
         return;
       }
-      sendAppend(to, state.log.idAt(prevIndex), state.log.idAt(lastIndex), commitIndex);
+      sendAppend(leader, to, state.log.idAt(prevIndex), state.log.idAt(lastIndex), commitIndex);
       progress.onAppendSent(lastIndex, state.sizes.bytesBetween(prevIndex, lastIndex), commitIndex);
     }
   }
@@ -274,11 +281,14 @@ final class LeaderRules {
    * receiving a snapshot, usually from the previous leader. If the leader's log still contains all entries after that
    * snapshot, the leader sends no snapshot of its own, but probes the follower until the other transfer ends.
    */
-  private void sendSnapshot(NodeId to, Progress progress) {
+  private void sendSnapshot(LeaderState leader, NodeId to, Progress progress) {
+    if (isRemovedWitness(leader, to)) {
+      return; // a witness accepts only snapshots whose membership lists it
+    }
     EntryId base = state.log.base();
     if (progress.incomingSnapshotIndex() >= base.index()) {
       long commitIndex = state.positions.commitIndex();
-      sendAppend(to, base, base, commitIndex);
+      sendAppend(leader, to, base, base, commitIndex);
       progress.onAppendSent(base.index(), 0, commitIndex);
     } else {
       progress.awaitSnapshot();

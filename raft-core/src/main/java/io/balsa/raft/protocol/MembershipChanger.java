@@ -199,7 +199,8 @@ final class MembershipChanger {
             progress.trustFrom(id.index());
           }
           if (!peers.contains(member)) {
-            leader.removals.putIfAbsent(member, new Removal(id.index(), deadline));
+            Removal removal = new Removal(id.index(), deadline, before.isWitness(member));
+            leader.removals.putIfAbsent(member, removal);
           }
         });
     return id;

@@ -178,8 +178,12 @@ sealed interface RoleState {
     }
   }
 
-  /** A removed member receives the log until it knows that {@code throughIndex} is committed, or until the deadline. */
-  record Removal(long throughIndex, long deadline) {}
+  /**
+   * A removed member receives the log until it knows that {@code throughIndex} is committed, or until the deadline.
+   *
+   * @param isWitness whether the member was a witness, which the membership no longer shows
+   */
+  record Removal(long throughIndex, long deadline, boolean isWitness) {}
 
   /** A requested leadership transfer. */
   record Transfer(NodeId target, long deadline, boolean timeoutNowSent) {}

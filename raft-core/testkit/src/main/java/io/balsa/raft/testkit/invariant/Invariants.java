@@ -37,7 +37,7 @@ public final class Invariants implements Property {
   private final SnapshotCoversBase snapshotCoversBase = new SnapshotCoversBase();
   private final VoteOnce voteOnce = new VoteOnce();
   private final NothingSentBeforeDurable nothingSentBeforeDurable = new NothingSentBeforeDurable();
-  private final WitnessRules witnessRules = new WitnessRules(committed);
+  private final WitnessRules witnessRules;
 
   public Invariants(ClusterView cluster) {
     leaderCompleteness = new LeaderCompleteness(committed);
@@ -45,6 +45,7 @@ public final class Invariants implements Property {
     candidateCompleteness = new CandidateCompleteness(cluster, committed);
     committedStays = new CommittedStays(cluster, committed);
     stateMachineSafety = new StateMachineSafety(committed);
+    witnessRules = new WitnessRules(cluster, committed);
     matchIsDurable = new MatchIsDurable(cluster, lostDisks);
   }
 

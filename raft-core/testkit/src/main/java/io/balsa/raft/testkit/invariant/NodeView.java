@@ -9,6 +9,9 @@ public interface NodeView {
 
   boolean isRunning();
 
+  /** Returns whether the node was started as a witness, regardless of any membership. */
+  boolean isWitness();
+
   /** Returns how many times the node has been started. */
   long incarnation();
 

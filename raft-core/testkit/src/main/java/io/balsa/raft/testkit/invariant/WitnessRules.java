@@ -7,14 +7,16 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Role;
 
 /**
- * A witness never becomes a candidate, and never receives a command. The entries that it receives are committed or
+ * A witness never becomes a candidate, and never receives a command, even after its removal. The entries that it receives are committed or
  * durable on the sender's disk. Otherwise, the sender could lose them in a crash, and the witness would refuse its vote
  * to all data members.
  */
 public final class WitnessRules implements Property {
+  private final ClusterView cluster;
   private final CommittedLog committed;
 
-  WitnessRules(CommittedLog committed) {
+  WitnessRules(ClusterView cluster, CommittedLog committed) {
+    this.cluster = cluster;
     this.committed = committed;
   }
 
@@ -31,9 +33,7 @@ public final class WitnessRules implements Property {
 
   @Override
   public void onSent(NodeView from, NodeId to, Message message) {
-    if (membership(from).witnesses().isEmpty()
-        || !membership(from).isWitness(to)
-        || !(message instanceof Message.AppendRequest request)) {
+    if (!(message instanceof Message.AppendRequest request) || !cluster.node(to).isWitness()) {
       return;
     }
     for (Entry entry : request.entries()) {

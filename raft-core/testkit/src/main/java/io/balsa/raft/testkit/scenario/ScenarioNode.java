@@ -87,6 +87,11 @@ final class ScenarioNode implements NodeView {
   }
 
   @Override
+  public boolean isWitness() {
+    return config.witness();
+  }
+
+  @Override
   public boolean isRunning() {
     return running;
   }

@@ -187,7 +187,8 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   }
 
   /** Returns whether this node stores no commands. Its state machine remains empty. */
-  boolean isWitness() {
+  @Override
+  public boolean isWitness() {
     return config.witness();
   }
 

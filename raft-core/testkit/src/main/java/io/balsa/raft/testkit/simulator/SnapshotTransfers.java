@@ -4,6 +4,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.protocol.Send;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.simulator.SimNetwork.Link;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,6 +89,10 @@ final class SnapshotTransfers<S extends StateMachine<?>> {
       this.link = new Link(sender.id(), send.to());
       this.senderIncarnation = sender.incarnation();
       this.term = send.term();
+      if (receiver.isWitness() && !send.toWitness()) {
+        throw new PropertyViolation(
+            "WitnessRules", sender.id() + " sends its state to the witness " + send.to());
+      }
       this.snapshot =
           send.toWitness()
               ? sender.applier().snapshotForWitness(receiver)
