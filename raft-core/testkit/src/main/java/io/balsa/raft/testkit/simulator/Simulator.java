@@ -454,7 +454,8 @@ public final class Simulator {
           .toList();
     }
 
-    /** Returns whether the node knows if it was removed. A node that knows no current voter may never learn it. */
+    /** Returns whether the node knows if it was removed. A node may never learn it if it knows no current voter, or only
+     * voters with blank disks. */
     private boolean knowsIfRemoved(SimNode<S> node) {
       Membership current = simulation.membership().membership();
       boolean isRemoved = !current.contains(node.id());
@@ -464,6 +465,7 @@ public final class Simulator {
       boolean canAsk =
           node.status().participation() == Participation.MEMBER
               && current.voters().stream()
+                  .filter(voter -> !DiskLoss.blank(simulation).contains(voter))
                   .anyMatch(node.status().membership().membership()::isVoter);
       return !isRemoved || !canAsk;
     }
