@@ -157,23 +157,26 @@ public final class QuotaEnforcer implements AutoCloseable {
     return false;
   }
 
-  /** If space was freed, retries the admission. Commands may be in flight, so {@link #admittedBytes} isn't reset. */
+  /**
+   * Retries an admission, which may have missed freed space or overlapped with {@link #measure}. Commands may be in flight, so
+   * {@link #admittedBytes} isn't reset.
+   */
   private boolean measureAndAdmit(long cost) {
     long bytes = state.dbSize();
     long headroom = disk.headroomBytes();
-    if (bytes >= measuredBytes && headroom <= headroomBytes) {
-      return false;
+    if (bytes < measuredBytes || headroom > headroomBytes) {
+      measuredBytes = bytes;
+      headroomBytes = headroom;
     }
-    measuredBytes = bytes;
-    headroomBytes = headroom;
     return admit(cost);
   }
 
   /** Measures the store and the disk, then updates the alarm or reclaims space. Called by one thread at a time. */
   void measure() {
     headroomBytes = disk.headroomBytes();
-    measuredBytes = state.dbSize();
-    admittedBytes.set(0);
+    long bytes = state.dbSize();
+    admittedBytes.set(0); // First, because the new size includes these commands.
+    measuredBytes = bytes;
     Optional<Alarm> alarm = ownAlarm();
     if (config.manualDisarm()) {
       // Only a rejected command raises the alarm. Otherwise, an operator couldn't disarm it while
