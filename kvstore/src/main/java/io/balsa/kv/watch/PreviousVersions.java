@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,17 +54,16 @@ final class PreviousVersions implements AutoCloseable {
   private final Map<HistoryPosition, KeyValue> ready = new ConcurrentHashMap<>();
 
   PreviousVersions(EventSource source) {
+    this(source, new DefaultThreadFactory("watch-read", true));
+  }
+
+  PreviousVersions(EventSource source, ThreadFactory threads) {
     this.source = source;
     long affordable = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_READER;
     int count = (int) Math.max(1, Math.min(READERS_MAX, affordable));
     this.readers =
         new ThreadPoolExecutor(
-            count,
-            count,
-            10,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            new DefaultThreadFactory("watch-read", true));
+            count, count, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
     readers.allowCoreThreadTimeOut(true);
   }
 
@@ -121,8 +121,13 @@ final class PreviousVersions implements AutoCloseable {
     Queue<HistoryPosition> unread = new ConcurrentLinkedQueue<>(window);
     AtomicLong bytes = new AtomicLong();
     List<CompletableFuture<Void>> running = new ArrayList<>();
-    for (int i = 0; i < readers.getCorePoolSize(); i++) {
-      running.add(CompletableFuture.runAsync(() -> readAll(unread, bytes), readers));
+    try {
+      for (int i = 0; i < readers.getCorePoolSize(); i++) {
+        running.add(CompletableFuture.runAsync(() -> readAll(unread, bytes), readers));
+      }
+    } catch (OutOfMemoryError noThread) {
+      // The process has reached its limit of threads. The hub reads the rest of the backlog itself.
+      expected.clear();
     }
     // A failed read is repeated on the hub's thread, which then receives the exception itself.
     running.forEach(reader -> reader.exceptionally(failure -> null).join());

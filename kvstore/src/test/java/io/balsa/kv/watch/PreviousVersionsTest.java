@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class PreviousVersionsTest {
   private final FakeHistory history = new FakeHistory();
-  private final PreviousVersions versions = new PreviousVersions(history);
+  private PreviousVersions versions = new PreviousVersions(history);
 
   @AfterEach
   void close() {
@@ -59,6 +59,18 @@ final class PreviousVersionsTest {
           throw failure;
         });
     assertThatThrownBy(() -> versions.read(backlog.get(0).omittedPrevKv(0))).isSameAs(failure);
+  }
+
+  @Test
+  void backlogIsReadEvenIfNoThreadCanStart() {
+    versions =
+        new PreviousVersions(
+            history,
+            task -> {
+              throw new OutOfMemoryError("unable to create native thread");
+            });
+    expectUpdates(100, 300).forEach(this::assertReadsPrevious);
+    assertThat(history.reads()).isEqualTo(100);
   }
 
   private List<RevisionEvents> expectUpdates(int count, int valueBytes) {
