@@ -43,6 +43,7 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
       for (int client = 0; client < clients; client++) {
         ClosedLoop.start(flood.of(client), FloodWorkload::listPods, lists);
       }
+      span.onLoad().run();
       Tally flooded = renew(cluster, connections, span);
       double seconds = (System.nanoTime() - start) / 1e9;
       lists.stop();

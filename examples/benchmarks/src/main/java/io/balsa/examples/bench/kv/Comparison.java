@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Runs each workload against several clusters alternately. Reports the medians of all rounds, and the ratios between
@@ -73,9 +74,9 @@ public final class Comparison {
       String prefix = name + "-" + subject.name();
       boolean isEtcd = subject.name().equals(Subject.ETCD);
       try (Connections connections = connect(subject, workload)) {
-        Runnable round =
-            () -> {
-              var unused = workload.run(subject, connections, span());
+        Consumer<Runnable> round =
+            onLoad -> {
+              var unused = workload.run(subject, connections, span(onLoad));
             };
         if (!isEtcd) { // Go doesn't name its threads.
           profiler.writeThreadShares(prefix, cluster, round);
@@ -88,8 +89,8 @@ public final class Comparison {
     }
   }
 
-  private Span span() {
-    return new Span(measured.dividedBy(4), measured);
+  private Span span(Runnable onLoad) {
+    return new Span(measured.dividedBy(4), measured, onLoad);
   }
 
   private Connections connect(Subject subject, Workload workload) {
@@ -123,7 +124,7 @@ public final class Comparison {
           }
           results
               .computeIfAbsent(subject.name(), name -> new ArrayList<>())
-              .add(workload.run(subject, connections, span()));
+              .add(workload.run(subject, connections, span(() -> {})));
         }
       }
     }

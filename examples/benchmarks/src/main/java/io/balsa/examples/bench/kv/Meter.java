@@ -29,6 +29,7 @@ public final class Meter {
    */
   public Reading measure(Tally tally, Span span) {
     Optional<Usage> before = subject.usage();
+    span.onLoad().run();
     tally.pass(span.rampUp());
     long ownBefore = Usage.ownCpuMicros();
     long start = System.nanoTime();

@@ -14,6 +14,7 @@ public final class ThreadUsage {
   private record Reading(String name, long cpuMicros) {}
 
   private final Map<Path, Reading> threads = new TreeMap<>();
+  private long totalMicros;
 
   private ThreadUsage() {}
 
@@ -21,8 +22,9 @@ public final class ThreadUsage {
   public static ThreadUsage of(List<Long> pids) throws IOException {
     ThreadUsage usage = new ThreadUsage();
     for (long pid : pids) {
-      try (DirectoryStream<Path> tasks =
-          Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
+      Path process = Path.of("/proc", Long.toString(pid));
+      usage.totalMicros += Usage.cpuMicros(process);
+      try (DirectoryStream<Path> tasks = Files.newDirectoryStream(process.resolve("task"))) {
         tasks.forEach(usage::read);
       }
     }
@@ -36,6 +38,11 @@ public final class ThreadUsage {
     } catch (IOException exited) {
       return; // The thread's time remains part of its process's time.
     }
+  }
+
+  /** The CPU time of the processes, including the threads that have exited. */
+  public long totalMicros() {
+    return totalMicros;
   }
 
   /** Returns the CPU microseconds of the threads with each name. Omits the threads that have exited since then. */

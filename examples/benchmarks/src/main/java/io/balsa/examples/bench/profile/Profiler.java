@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.profile;
 
 import io.balsa.examples.bench.measure.ThreadUsage;
-import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.LocalCluster;
 import io.balsa.examples.process.MemberSpec;
@@ -15,12 +14,20 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 
-/** Writes the profiles of a cluster's members to a directory. The members need {@link #MEMBER_FLAG}. Single-threaded. */
+/**
+ * Writes the profiles of a cluster's members to a directory. The members need {@link #MEMBER_FLAG}. Single-threaded.
+ *
+ * <p>A round runs the action that it receives when its load begins, so that profiles don't include its preparations.
+ */
 public final class Profiler {
   /** Enables the pages that record profiles, both in Balsa and in etcd. */
   public static final String MEMBER_FLAG = "--enable-pprof";
@@ -43,34 +50,42 @@ public final class Profiler {
 
   private final Path dir;
 
-  /** Creates the directory if it doesn't exist. */
+  /** Creates the directory if it doesn't exist, and checks that it is writable. */
   public Profiler(Path dir) {
+    if (Files.exists(dir) && !Files.isDirectory(dir)) {
+      throw new ExampleException("--profile: " + dir + " isn't a directory");
+    }
     try {
       this.dir = Files.createDirectories(dir);
+      Files.delete(Files.createTempFile(dir, "profile", null));
     } catch (IOException e) {
-      throw new ExampleException("--profile: can't create the directory " + dir + ": " + e, e);
+      throw new ExampleException("--profile: can't write to " + dir + ": " + e, e);
     }
   }
 
   /** Runs a round, and writes the share of each thread pool in the members' CPU time to {@code NAME-threads.txt}. */
-  public void writeThreadShares(String name, LocalCluster cluster, Runnable round) {
+  public void writeThreadShares(String name, LocalCluster cluster, Consumer<Runnable> round) {
     List<Long> pids = cluster.members().stream().map(m -> cluster.process(m).pid()).toList();
+    AtomicReference<ThreadUsage> start = new AtomicReference<>();
+    round.accept(() -> start.set(usageOf(pids)));
+    ThreadUsage before = Objects.requireNonNull(start.get(), "the load hasn't begun");
+    ThreadUsage after = usageOf(pids);
+    Path file = dir.resolve(name + "-threads.txt");
     try {
-      long microsBefore = cpuMicros(pids);
-      ThreadUsage before = ThreadUsage.of(pids);
-      round.run();
-      String shares =
-          ThreadShares.format(ThreadUsage.of(pids).since(before), cpuMicros(pids) - microsBefore);
-      Files.writeString(dir.resolve(name + "-threads.txt"), shares);
+      Files.writeString(
+          file,
+          ThreadShares.format(after.since(before), after.totalMicros() - before.totalMicros()));
     } catch (IOException e) {
-      throw new ExampleException("can't write the threads' CPU time for " + name + ": " + e, e);
+      throw new ExampleException("can't write " + file + ": " + e, e);
     }
   }
 
-  private static long cpuMicros(List<Long> pids) throws IOException {
-    return Usage.of(pids)
-        .orElseThrow(() -> new IOException("a member has exited, or this system isn't Linux"))
-        .cpuMicros();
+  private static ThreadUsage usageOf(List<Long> pids) {
+    try {
+      return ThreadUsage.of(pids);
+    } catch (IOException e) {
+      throw new ExampleException("can't read the CPU time of the members' threads: " + e, e);
+    }
   }
 
   /**
@@ -80,17 +95,24 @@ public final class Profiler {
    * @return false if the members have no profiler, like those of the native package
    */
   public boolean record(
-      String name, LocalCluster cluster, Format format, Duration duration, Runnable round) {
+      String name,
+      LocalCluster cluster,
+      Format format,
+      Duration duration,
+      Consumer<Runnable> round) {
     long seconds = duration.plusMillis(999).toSeconds();
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     List<MemberSpec> members = cluster.members();
-    List<CompletableFuture<HttpResponse<byte[]>>> responses =
-        members.stream()
-            .map(member -> URI.create(member.clientUrl() + format.page + "?seconds=" + seconds))
-            .map(uri -> HttpRequest.newBuilder(uri).build())
-            .map(request -> http.sendAsync(request, HttpResponse.BodyHandlers.ofByteArray()))
-            .toList();
-    round.run();
+    List<CompletableFuture<HttpResponse<byte[]>>> responses = new ArrayList<>();
+    round.accept(
+        () -> {
+          for (MemberSpec member : members) {
+            URI page = URI.create(member.clientUrl() + format.page + "?seconds=" + seconds);
+            responses.add(
+                http.sendAsync(
+                    HttpRequest.newBuilder(page).build(), HttpResponse.BodyHandlers.ofByteArray()));
+          }
+        });
     for (int i = 0; i < members.size(); i++) {
       Path file = dir.resolve(name + "-" + members.get(i).name() + format.extension);
       try {
