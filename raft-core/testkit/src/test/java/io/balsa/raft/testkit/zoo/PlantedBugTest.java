@@ -44,7 +44,7 @@ final class PlantedBugTest {
           "CORE_LEASE_OF_A_MINORITY",
           "CORE_LEASE_IGNORES_DRIFT",
           "CORE_QUIESCES_WITH_LAGGING_FOLLOWER",
-          "CORE_WOKEN_FOLLOWER_KEEPS_OLD_TIMER");
+          "CORE_WOKEN_FOLLOWER_TIMES_OUT");
 
   private static List<DetectableBug> selectedBugs() {
     List<DetectableBug> all = DetectableBug.all();
