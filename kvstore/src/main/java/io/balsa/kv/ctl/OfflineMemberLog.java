@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The log of a stopped member. Locks the member's data directory until it is closed. Used by one thread. */
 final class OfflineMemberLog implements AutoCloseable {
@@ -33,19 +34,27 @@ final class OfflineMemberLog implements AutoCloseable {
     if (!Files.isDirectory(dir)) {
       throw new CtlException("the directory " + dir + " doesn't exist");
     }
-    Path log = isDataDirectory(dir) ? DataDirectory.findLog(dir) : dir;
+    Path member = owner(dir);
+    if (member != null) {
+      DataDirectory.requireSupportedFormat(member);
+    }
+    Path log = dir.equals(member) ? DataDirectory.findLog(dir) : dir;
     if (!FileLogAudit.isLog(log) && !RocksLogAudit.isLog(log)) {
       throw new CtlException(
           dir + " is neither the data directory of a member nor a log directory");
     }
-    Path member = isDataDirectory(dir) ? dir : log.getParent();
-    return member != null && isDataDirectory(member)
+    return member != null
         ? new OfflineMemberLog(log, Optional.of(member.resolve("state")), Optional.of(lock(member)))
         : new OfflineMemberLog(log, Optional.empty(), Optional.empty());
   }
 
-  private static boolean isDataDirectory(Path dir) {
-    return Files.exists(dir.resolve("identity"));
+  /** Returns the data directory that is, or directly contains, the given directory. */
+  private static @Nullable Path owner(Path dir) {
+    if (DataDirectory.hasIdentity(dir)) {
+      return dir;
+    }
+    Path parent = dir.getParent();
+    return parent != null && DataDirectory.hasIdentity(parent) ? parent : null;
   }
 
   private static Closeable lock(Path member) throws IOException {

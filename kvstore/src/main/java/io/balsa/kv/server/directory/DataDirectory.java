@@ -158,12 +158,28 @@ public final class DataDirectory implements AutoCloseable {
 
   public static Optional<MemberIdentity> findIdentity(Disk disk, Path dir) {
     try {
+      // First, because the other files have a meaning only in a supported format.
+      Optional<MemberIdentity> owner = readIdentity(disk, dir);
       if (disk.exists(dir.resolve(REMOVED))) {
         throw new RemovedException(dir);
       }
-      return readIdentity(disk, dir);
+      return owner;
     } catch (IOException e) {
       throw unusable(dir, e);
+    }
+  }
+
+  /**
+   * Checks the data format of a directory that has an identity. Accepts a damaged identity, and writes nothing.
+   *
+   * @throws StartupException if another build of Balsa wrote the directory in a format that this one can't read
+   */
+  public static void requireSupportedFormat(Path dir) throws IOException {
+    Path file = dir.resolve(IDENTITY);
+    try {
+      MemberIdentity.requireSupportedFormat(Files.readAllBytes(file));
+    } catch (IllegalArgumentException e) {
+      throw new StartupException("the file " + file + " " + e.getMessage(), e);
     }
   }
 

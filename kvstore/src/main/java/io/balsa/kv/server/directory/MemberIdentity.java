@@ -26,7 +26,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
   /*
    * The file is readable text with a checksum:
    *
-   *   balsa-data-format=1
+   *   balsa-data-format=2
    *   cluster-id=cdf818194e3a8c32
    *   member-id=8e9e05c52164694d
    *   name=default
@@ -34,7 +34,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
    *   peers-8e9e05c52164694d=http://localhost:2380
    *   crc32c=1b2c3d4e
    */
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
   private static final String FORMAT_KEY = "balsa-data-format";
 
   private static final String PEERS_KEY = "peers-";
@@ -102,11 +102,7 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
       throw new IllegalArgumentException("isn't a Balsa identity file");
     }
     Map<String, String> values = values(text.lines().toList());
-    String format = values.getOrDefault(FORMAT_KEY, "");
-    if (!format.equals(Integer.toString(FORMAT))) {
-      throw new IllegalArgumentException(
-          "has the data format " + format + ", but this version supports only " + FORMAT);
-    }
+    requireSupportedFormat(encoded);
     if (!checksum(text.substring(0, checksumAt)).equals(values.get("crc32c"))) {
       throw new IllegalArgumentException("is damaged: checksum mismatch");
     }
@@ -115,6 +111,22 @@ public record MemberIdentity(long clusterId, MemberId member, String name, Boots
         new MemberId(HexFormat.fromHexDigitsToLong(values.getOrDefault("member-id", ""))),
         values.getOrDefault("name", ""),
         origin(values));
+  }
+
+  /** @throws IllegalArgumentException if the bytes name a data format other than that of this build */
+  static void requireSupportedFormat(byte[] encoded) {
+    String format =
+        values(new String(encoded, StandardCharsets.UTF_8).lines().toList()).get(FORMAT_KEY);
+    if (format != null && !format.equals(Integer.toString(FORMAT))) {
+      throw new IllegalArgumentException(
+          "has the data format "
+              + format
+              + ", but this build of Balsa supports only format "
+              + FORMAT
+              + ". Nothing was changed. To keep the data, start the cluster with the build that wrote it, run"
+              + " 'balsactl snapshot save --format=etcd FILE', and restore FILE into new directories with"
+              + " 'balsactl snapshot restore' of this build");
+    }
   }
 
   private static BootstrapInfo origin(Map<String, String> values) {
