@@ -1,11 +1,14 @@
 package io.balsa.kv.request;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.Permissions;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The components that a member's features share. Immutable; every component is thread-safe.
@@ -29,6 +32,15 @@ public record MemberContext(
 
   public boolean isLearner() {
     return members.isLearner(self);
+  }
+
+  /**
+   * Checks a caller against this member's current users and roles, which are up to date after a read barrier.
+   *
+   * @throws io.balsa.kv.model.KvException if authentication is enabled and the caller lacks the root role
+   */
+  public void requireRoot(@Nullable Caller caller) {
+    Permissions.of(state.auth(), caller).requireRoot();
   }
 
   public boolean hasLeader() {
