@@ -10,6 +10,7 @@ import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CheckingListener;
 import io.balsa.kv.rpc.ClientCertificate;
+import io.balsa.kv.rpc.DeferredCall;
 import io.balsa.kv.rpc.ForwardedCall;
 import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.kv.state.auth.AuthState;
@@ -73,7 +74,7 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
       AuthState now = auth.get();
       return now.enabled() ? authenticate(call, headers, next, now) : next.startCall(call, headers);
     } catch (KvException | NodeStoppedException e) {
-      return reject(call, e);
+      return GrpcErrors.reject(call, e);
     }
   }
 
@@ -122,7 +123,7 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
           Contexts.interceptCall(
               CallerContext.of(caller, credentials(identity, caller)), call, headers, next));
     } catch (KvException | NodeStoppedException e) {
-      return reject(call, e);
+      return GrpcErrors.reject(call, e);
     }
   }
 
@@ -160,11 +161,6 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
     return credentials != null && credentials.startsWith(BEARER)
         ? credentials.substring(BEARER.length())
         : credentials;
-  }
-
-  static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, Throwable reason) {
-    call.close(GrpcErrors.of(reason).getStatus(), new Metadata());
-    return new ServerCall.Listener<>() {};
   }
 
   /**

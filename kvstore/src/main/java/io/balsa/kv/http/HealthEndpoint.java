@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves {@code /health} as etcd does: checks that no alarm is active, that there is a leader, and that a read
- * succeeds. With {@code serializable=true}, it doesn't require a leader.
+ * Serves {@code /health} as etcd does: checks that the member serves clients, that no alarm is active, that there is
+ * a leader, and that a read succeeds. With {@code serializable=true}, it doesn't require a leader.
  */
 public final class HealthEndpoint implements HttpHandler {
   private final HealthSource member;
@@ -29,6 +29,10 @@ public final class HealthEndpoint implements HttpHandler {
 
   /** Returns the reason why the member is unhealthy; empty if it is healthy. */
   private CompletableFuture<Optional<String>> problem(List<String> excluded, boolean serializable) {
+    Optional<String> refusal = member.refusal();
+    if (refusal.isPresent()) {
+      return CompletableFuture.completedFuture(refusal);
+    }
     Optional<AlarmType> alarm =
         member.alarms().stream().filter(type -> !excluded.contains(type.name())).findFirst();
     if (alarm.isPresent()) {

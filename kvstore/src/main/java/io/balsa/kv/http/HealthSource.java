@@ -2,10 +2,14 @@ package io.balsa.kv.http;
 
 import io.balsa.kv.proto.AlarmType;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The health of a member, for the health and readiness endpoints. Thread-safe and non-blocking. */
 public interface HealthSource {
+
+  /** Returns why the member doesn't serve clients yet; empty once it has caught up after its start. */
+  Optional<String> refusal();
 
   Collection<AlarmType> alarms();
 

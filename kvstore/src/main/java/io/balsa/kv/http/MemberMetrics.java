@@ -52,6 +52,7 @@ public final class MemberMetrics {
   private final MemberContext member;
   private final long quotaBytes;
   private final PrefixQuotas prefixQuotas;
+  private final BooleanSupplier isReady;
   private final SlowApplyLog slowApplies;
   private final CallMetrics calls;
   private final DiskMetrics disk;
@@ -65,6 +66,7 @@ public final class MemberMetrics {
       MemberContext member,
       long quotaBytes,
       PrefixQuotas prefixQuotas,
+      BooleanSupplier isReady,
       boolean isExtensive,
       CallTimers timers,
       SlowRequestLog slowRequests,
@@ -72,6 +74,7 @@ public final class MemberMetrics {
     this.member = member;
     this.quotaBytes = quotaBytes;
     this.prefixQuotas = prefixQuotas;
+    this.isReady = isReady;
     this.slowApplies = slowApplies;
     calls = new CallMetrics(registry, isExtensive, timers, slowRequests);
     disk = new DiskMetrics(registry);
@@ -118,6 +121,10 @@ public final class MemberMetrics {
   private void addGauges() {
     addIdentity(member.self());
     addRaft(member.router(), member::isLearner);
+    gauge(
+        "balsa_server_ready",
+        "Whether this member has caught up since its start, and serves clients.",
+        () -> isReady.getAsBoolean() ? 1 : 0);
     addStore(member.state(), quotaBytes);
     counter(
         "etcd_server_slow_apply_total",

@@ -35,8 +35,10 @@ public final class ProbeEndpoints {
     Check serializable = new Check("serializable_read", () -> read(member, true));
     Check linearizable = new Check("linearizable_read", () -> read(member, false));
     Check nonLearner = new Check("non_learner", () -> nonLearner(member));
+    Check caughtUp =
+        new Check("caught_up", () -> CompletableFuture.completedFuture(member.refusal()));
     add(routes, "/livez", List.of(serializable));
-    add(routes, "/readyz", List.of(corruption, serializable, linearizable, nonLearner));
+    add(routes, "/readyz", List.of(corruption, serializable, linearizable, nonLearner, caughtUp));
   }
 
   private static void add(HttpRoutes routes, String path, List<Check> checks) {

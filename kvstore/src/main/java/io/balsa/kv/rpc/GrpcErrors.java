@@ -6,6 +6,8 @@ import io.balsa.kv.model.ResponseTooLargeException;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -21,6 +23,12 @@ public final class GrpcErrors {
   public static StatusRuntimeException of(KvError error) {
     return new StatusRuntimeException(
         Status.fromCodeValue(error.code().number()).withDescription(error.text()));
+  }
+
+  /** Ends a call that has not started. Returns the listener for gRPC. */
+  public static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, Throwable reason) {
+    call.close(of(reason).getStatus(), new Metadata());
+    return new ServerCall.Listener<>() {};
   }
 
   /** Returns the status for a failed request. Logs an unexpected failure and returns INTERNAL without its details. */

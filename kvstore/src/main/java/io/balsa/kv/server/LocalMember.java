@@ -29,6 +29,7 @@ import io.balsa.kv.request.LeaderChannel;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.NodeReplica;
 import io.balsa.kv.request.PrefixTraffic;
+import io.balsa.kv.request.ReadinessGate;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.request.RequireLeaderInterceptor;
 import io.balsa.kv.rpc.ClientMemory;
@@ -80,6 +81,7 @@ final class LocalMember {
   private final PrefixQuotas prefixQuotas;
   private final RateLimiter rateLimiter;
   private final RequireLeaderInterceptor requireLeader;
+  private final ReadinessGate gate = new ReadinessGate(() -> node().status());
 
   /** All features, in the order in which they are started. */
   private final List<Feature> features;
@@ -239,6 +241,7 @@ final class LocalMember {
         context,
         config.quotaBytes(),
         prefixQuotas,
+        gate::isOpen,
         config.metrics().isExtensive(),
         timers,
         new SlowRequestLog(config.slowLimits()),
@@ -365,6 +368,7 @@ final class LocalMember {
     interceptors.add(metrics.calls());
     tracing.ifPresent(enabled -> interceptors.add(enabled.interceptor()));
     interceptors.add(new HeaderMemory(context.memory().requests()));
+    interceptors.add(gate);
     interceptors.add(requireLeader);
     interceptors.add(new LearnerInterceptor(context::isLearner));
     interceptors.add(auth.interceptor());
@@ -376,6 +380,7 @@ final class LocalMember {
   }
 
   void onReady() {
+    gate.open();
     features.forEach(Feature::onReady);
   }
 
@@ -411,7 +416,7 @@ final class LocalMember {
   }
 
   MemberHealth health() {
-    return new MemberHealth(context);
+    return new MemberHealth(context, gate);
   }
 
   /** Whether the member list comes from the log instead of the flags. */

@@ -3,17 +3,26 @@ package io.balsa.kv.server;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.ReadinessGate;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Reports whether this member can serve requests. Thread-safe and non-blocking. */
 final class MemberHealth implements HealthSource {
   private final MemberContext member;
+  private final ReadinessGate gate;
 
-  MemberHealth(MemberContext member) {
+  MemberHealth(MemberContext member, ReadinessGate gate) {
     this.member = member;
+    this.gate = gate;
+  }
+
+  @Override
+  public Optional<String> refusal() {
+    return gate.refusal();
   }
 
   @Override
@@ -33,6 +42,10 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public CompletableFuture<Void> read(boolean serializable) {
+    if (!serializable && !gate.isOpen()) {
+      // A read barrier would delay the response beyond the timeout of most probes.
+      return CompletableFuture.failedFuture(new IllegalStateException("the member isn't ready"));
+    }
     CompletableFuture<Void> barrier =
         serializable ? CompletableFuture.completedFuture(null) : member.router().readBarrier();
     return barrier.thenRun(this::readLocally);

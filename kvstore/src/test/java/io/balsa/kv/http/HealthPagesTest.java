@@ -11,6 +11,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,11 @@ final class HealthPagesTest {
     private boolean isLearner;
     private boolean reads = true;
     private boolean readsLinearizably = true;
+
+    @Override
+    public Optional<String> refusal() {
+      return Optional.empty();
+    }
 
     @Override
     public Collection<AlarmType> alarms() {
@@ -109,10 +115,11 @@ final class HealthPagesTest {
             [+]serializable_read ok
             [+]linearizable_read ok
             [+]non_learner ok
+            [+]caught_up ok
             ok
             """);
     assertThat(get("/readyz?verbose&exclude=linearizable_read&exclude=non_learner&exclude=other"))
-        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\nok\n");
+        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\nok\n");
   }
 
   @Test
@@ -126,6 +133,7 @@ final class HealthPagesTest {
             [+]serializable_read ok
             [-]linearizable_read failed: range error: etcdserver: request timed out
             [+]non_learner ok
+            [+]caught_up ok
             """);
     assertThat(get("/readyz?exclude=linearizable_read")).isEqualTo("200 ok\n");
   }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The responses of a member without a quorum: only one of three members runs. */
+/** The responses of a member that has lost its quorum: only one of three members still runs. */
 @Timeout(120)
 final class QuorumLossTest {
   private static final RangeRequest GET =
@@ -41,7 +41,10 @@ final class QuorumLossTest {
 
   @BeforeEach
   void start() throws Exception {
-    cluster = TestCluster.startFirstOf(dir, 3, "--heartbeat-interval=10", "--election-timeout=100");
+    cluster = TestCluster.start(dir, 3, "--heartbeat-interval=10", "--election-timeout=100");
+    cluster.stop(1);
+    cluster.stop(2);
+    cluster.await(() -> cluster.member(0).node().status().leader().isEmpty());
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
   }
@@ -60,7 +63,6 @@ final class QuorumLossTest {
     PutRequest put = PutRequest.newBuilder().setKey(GET.getKey()).build();
     assertFails(KvError.NOT_PROPOSED, () -> kv.put(put));
     assertFails(KvError.TIMEOUT, () -> kv.range(GET));
-    assertThat(cluster.member(0).ready()).isNotDone();
   }
 
   @Test

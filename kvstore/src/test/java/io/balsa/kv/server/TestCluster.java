@@ -175,6 +175,10 @@ public final class TestCluster implements AutoCloseable {
     awaitReady(i);
   }
 
+  void restartWithoutWaiting(int i) {
+    members.set(i, KvServer.start(config(i)));
+  }
+
   /** Starts all stopped members before waiting, since a single member can't become ready. */
   void restartAll() throws Exception {
     for (int i = 0; i < size(); i++) {

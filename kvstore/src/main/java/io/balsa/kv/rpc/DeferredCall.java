@@ -1,4 +1,4 @@
-package io.balsa.kv.auth;
+package io.balsa.kv.rpc;
 
 import io.grpc.Context;
 import io.grpc.ServerCall;
@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
  * A call that starts when a future completes. Events that arrive before the start are queued. Thread-safe: events
  * arrive on the call's thread, and the call starts on the thread that completes the future.
  */
-final class DeferredCall<Q> extends ServerCall.Listener<Q> {
+public final class DeferredCall<Q> extends ServerCall.Listener<Q> {
   // Guarded by this.
   private final Queue<Consumer<ServerCall.Listener<Q>>> pendingEvents = new ArrayDeque<>();
   private ServerCall.@Nullable Listener<Q> delegate;
 
   /** Runs {@code start} when the future completes, or rejects the call if it fails. Returns the listener for gRPC. */
-  DeferredCall<Q> startAfter(
+  public DeferredCall<Q> startAfter(
       CompletableFuture<?> future, Supplier<ServerCall.Listener<Q>> start, ServerCall<Q, ?> call) {
     var unused =
         future.whenCompleteAsync(
             (result, failure) ->
-                start(() -> failure == null ? start.get() : AuthInterceptor.reject(call, failure)),
+                start(() -> failure == null ? start.get() : GrpcErrors.reject(call, failure)),
             Context.current().fixedContextExecutor(Runnable::run));
     return this;
   }
