@@ -2,17 +2,14 @@ package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.raft.file.disk.LogAudit;
-import io.balsa.raft.file.disk.LogAudit.Finding;
+import io.balsa.raft.file.log.FileLogAudit;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;
-import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -30,11 +27,10 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "With -w json, each entry is a JSON object on its own line. Damaged entries are listed, too."
-          + " If there are any, the exit code is 1. Values aren't shown, only their sizes."
+      "With -w json, each entry is a JSON object on its own line. A damaged log is listed up to the damage,"
+          + " and the exit code is 1. Values aren't shown, only their sizes."
     })
 final class LogDumpCommand implements Callable<Integer> {
-  private static final long CHUNK_BYTES = 1 << 20;
   private static final String LINE = "%-10s %-8s %-11s %-9s %s%n";
 
   @Parameters(paramLabel = "DIR", description = "Data directory of a stopped member, or its log.")
@@ -65,46 +61,35 @@ final class LogDumpCommand implements Callable<Integer> {
 
   @Spec private CommandSpec command = CommandSpec.create();
 
-  private long listed;
-  private boolean isDamaged;
-
   @Override
   public Integer call() throws IOException {
     try (OfflineMemberLog log = OfflineMemberLog.at(dir);
-        LogAudit audit = log.audit()) {
+        FileLogAudit audit = log.audit()) {
       RestoredState state = audit.groups().get(GroupId.of(group));
       if (state != null) {
         dump(audit, state);
       } else if (audit.findings().isEmpty()) {
         throw new CtlException("the log in " + log.directory() + " has no group " + group);
       }
-      for (Finding finding : audit.findings()) {
-        isDamaged |= finding.isCorruption();
-        command.commandLine().getErr().println(finding.description());
-      }
+      audit
+          .findings()
+          .forEach(found -> command.commandLine().getErr().println(found.description()));
+      return audit.isDamaged() ? BalsaCtl.FAILED : BalsaCtl.SUCCESS;
     }
-    return isDamaged ? BalsaCtl.FAILED : BalsaCtl.SUCCESS;
   }
 
-  private void dump(LogAudit audit, RestoredState log) {
+  private void dump(FileLogAudit audit, RestoredState log) {
     PrintWriter out = command.commandLine().getOut();
     if (!output.isJson()) {
       out.printf(Locale.ROOT, LINE, "INDEX", "TERM", "TYPE", "BYTES", "DETAILS");
     }
-    long next = Math.max(from, log.base().index() + 1);
-    long last = Math.min(to, log.lastIndex());
-    while (next <= last && listed < limit) {
-      try {
-        List<Entry> chunk = audit.read(GroupId.of(group), next, last + 1, CHUNK_BYTES);
-        chunk.stream().limit(limit - listed).forEach(entry -> print(out, entry));
-        listed += chunk.size();
-        next += chunk.size();
-      } catch (StorageException e) {
-        print(out, next, String.valueOf(e.getMessage()));
-        listed++;
-        next++;
-      }
-    }
+    long first = Math.max(from, log.base().index() + 1);
+    long count = Math.min(limit, Math.min(to, log.lastIndex()) - first + 1);
+    audit.readChunks(
+        GroupId.of(group),
+        first,
+        first + count,
+        chunk -> chunk.forEach(entry -> print(out, entry)));
     out.flush();
   }
 
@@ -127,18 +112,6 @@ final class LogDumpCommand implements Callable<Integer> {
           text.type(),
           entry.payload().size(),
           text.details());
-    }
-  }
-
-  private void print(PrintWriter out, long index, String damage) {
-    isDamaged = true;
-    if (output.isJson()) {
-      Map<String, Object> fields = new LinkedHashMap<>();
-      fields.put("index", index);
-      fields.put("damaged", damage);
-      out.println(Output.json(fields));
-    } else {
-      out.printf(Locale.ROOT, LINE, index, "-", "DAMAGED", "-", damage);
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.raft.file.disk.LogAudit;
-import io.balsa.raft.file.disk.LogAudit.Finding;
+import io.balsa.raft.file.log.FileLogAudit;
+import io.balsa.raft.file.log.FileLogAudit.Finding;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RestoredState;
@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.LongAdder;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,25 +44,39 @@ final class LogVerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (OfflineMemberLog log = OfflineMemberLog.at(dir);
-        LogAudit audit = log.audit()) {
-      LogCheck check = LogCheck.of(audit);
-      print(log, check);
-      return check.isDamaged() ? BalsaCtl.FAILED : BalsaCtl.SUCCESS;
+        FileLogAudit audit = log.audit()) {
+      print(log, audit);
+      return audit.isDamaged() ? BalsaCtl.FAILED : BalsaCtl.SUCCESS;
     }
   }
 
-  private void print(OfflineMemberLog log, LogCheck check) {
+  /** The readable part of a group's log. */
+  private record Group(GroupId id, RestoredState log, long payloadBytes) {
+    static Group read(FileLogAudit audit, GroupId id, RestoredState log) {
+      LongAdder bytes = new LongAdder();
+      audit.readChunks(
+          id,
+          log.base().index() + 1,
+          log.lastIndex() + 1,
+          chunk -> chunk.forEach(entry -> bytes.add(entry.payload().size())));
+      return new Group(id, log, bytes.sum());
+    }
+
+    long entries() {
+      return log.lastIndex() - log.base().index();
+    }
+  }
+
+  private void print(OfflineMemberLog log, FileLogAudit audit) {
     PrintWriter out = command.commandLine().getOut();
+    List<Group> groups = new ArrayList<>();
+    audit.groups().forEach((id, state) -> groups.add(Group.read(audit, id, state)));
     if (output.isJson()) {
       Map<String, Object> fields = new LinkedHashMap<>();
       fields.put("log", log.directory().toString());
-      fields.put("kind", log.isFileLog() ? "file" : "rocksdb");
-      fields.put("ok", !check.isDamaged());
-      fields.put("breaksOff", check.isTruncated());
-      fields.put(
-          "groups",
-          check.groups().entrySet().stream().map(g -> json(g.getKey(), g.getValue())).toList());
-      fields.put("findings", check.findings().stream().map(LogVerifyCommand::json).toList());
+      fields.put("ok", !audit.isDamaged());
+      fields.put("groups", groups.stream().map(LogVerifyCommand::json).toList());
+      fields.put("findings", audit.findings().stream().map(LogVerifyCommand::json).toList());
       out.println(Output.json(fields));
       return;
     }
@@ -69,22 +84,16 @@ final class LogVerifyCommand implements Callable<Integer> {
     lines.add(
         List.of(
             "GROUP", "INCARNATION", "TERM", "VOTE", "STARTS AFTER", "LAST", "ENTRIES", "PAYLOAD"));
-    check.groups().forEach((id, group) -> lines.add(cells(id, group)));
+    groups.forEach(group -> lines.add(cells(group)));
     Output.columns(out, lines);
-    check.findings().forEach(finding -> out.println(line(finding)));
-    if (check.isTruncated()) {
-      check
-          .groups()
-          .forEach(
-              (id, group) ->
-                  out.println(
-                      "The log of "
-                          + id
-                          + " is unreadable after entry "
-                          + group.log().lastIndex()));
-    }
-    if (!check.isDamaged()) {
+    audit.findings().forEach(finding -> out.println(line(finding)));
+    if (!audit.isDamaged()) {
       out.println("The log in " + log.directory() + " is undamaged");
+      return;
+    }
+    for (Group group : groups) {
+      out.println(
+          "The log of " + group.id() + " is unreadable after entry " + group.log().lastIndex());
     }
   }
 
@@ -92,10 +101,10 @@ final class LogVerifyCommand implements Callable<Integer> {
     return (finding.isCorruption() ? "DAMAGED: " : "note: ") + finding.description();
   }
 
-  private static List<String> cells(GroupId id, LogCheck.Group group) {
+  private static List<String> cells(Group group) {
     RestoredState log = group.log();
     return List.of(
-        id.toString(),
+        group.id().toString(),
         Long.toString(log.incarnation()),
         Long.toString(log.hardState().term()),
         log.hardState().votedFor().map(NodeId::value).orElse("-"),
@@ -112,10 +121,10 @@ final class LogVerifyCommand implements Callable<Integer> {
     return fields;
   }
 
-  private static Map<String, Object> json(GroupId id, LogCheck.Group group) {
+  private static Map<String, Object> json(Group group) {
     RestoredState log = group.log();
     Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("group", id.value());
+    fields.put("group", group.id().value());
     fields.put("starts", log.incarnation());
     fields.put("term", log.hardState().term());
     fields.put("votedFor", log.hardState().votedFor().map(NodeId::value).orElse(""));
@@ -124,7 +133,6 @@ final class LogVerifyCommand implements Callable<Integer> {
     fields.put("lastIndex", log.lastIndex());
     fields.put("entries", group.entries());
     fields.put("payloadBytes", group.payloadBytes());
-    fields.put("firstBadIndex", group.firstBad());
     return fields;
   }
 }

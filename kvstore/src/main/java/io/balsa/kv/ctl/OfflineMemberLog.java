@@ -3,9 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.LogAudit;
 import io.balsa.raft.file.log.FileLogAudit;
-import io.balsa.raft.storage.rocksdb.RocksLogAudit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +37,7 @@ final class OfflineMemberLog implements AutoCloseable {
       DataDirectory.requireSupportedFormat(member);
     }
     Path log = dir.equals(member) ? DataDirectory.findLog(dir) : dir;
-    if (!FileLogAudit.isLog(log) && !RocksLogAudit.isLog(log)) {
+    if (!FileLogAudit.isLog(log)) {
       throw new CtlException(
           dir + " is neither the data directory of a member nor a log directory");
     }
@@ -73,12 +71,8 @@ final class OfflineMemberLog implements AutoCloseable {
     return state;
   }
 
-  boolean isFileLog() {
-    return FileLogAudit.isLog(directory);
-  }
-
-  LogAudit audit() {
-    return isFileLog() ? FileLogAudit.open(directory) : RocksLogAudit.open(directory);
+  FileLogAudit audit() {
+    return FileLogAudit.open(directory);
   }
 
   @Override

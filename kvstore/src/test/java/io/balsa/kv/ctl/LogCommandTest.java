@@ -21,29 +21,22 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
-import io.balsa.raft.storage.rocksdb.RocksLogStore;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
-import org.rocksdb.RocksDBException;
 
-/** Tests {@code balsactl log} on undamaged and damaged logs of both formats. */
+/** Tests {@code balsactl log} on undamaged and damaged logs. */
 final class LogCommandTest {
   private static final int ENTRIES = 40;
   private static final Membership MEMBERS =
@@ -51,15 +44,13 @@ final class LogCommandTest {
 
   @TempDir private Path dir;
 
-  @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void undamagedLogIsVerifiedAndDumped(boolean fileLog) throws IOException {
-    Path member = member(fileLog, 0);
+  @Test
+  void undamagedLogIsVerifiedAndDumped() throws IOException {
+    Path member = member(0);
     List<byte[]> before = contents(member.resolve("log"));
 
     JsonObject verified =
         Ctl.expectSuccess("log", "verify", member.toString(), "-w", "json").json();
-    assertThat(verified.get("kind").getAsString()).isEqualTo(fileLog ? "file" : "rocksdb");
     assertThat(verified.get("ok").getAsBoolean()).isTrue();
     JsonObject group = verified.get("groups").getAsJsonArray().get(0).getAsJsonObject();
     assertThat(group.get("term").getAsLong()).isEqualTo(3);
@@ -88,10 +79,8 @@ final class LogCommandTest {
     assertThat(Ctl.expectSuccess("log", "repair", member.toString()).out())
         .contains("Nothing to repair");
 
-    if (fileLog) {
-      assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
-    }
-    try (LogStore store = store(fileLog, member.resolve("log"))) {
+    assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
+    try (LogStore store = store(member.resolve("log"))) {
       RestoredState again = store.open(GroupId.DEFAULT);
       assertThat(again.incarnation())
           .as("inspecting the log doesn't change its incarnation")
@@ -102,7 +91,7 @@ final class LogCommandTest {
 
   @Test
   void commandsRejectRunningMember() throws IOException {
-    Path member = member(false, 0);
+    Path member = member(0);
     try (FileChannel lock =
             FileChannel.open(
                 member.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
@@ -124,7 +113,7 @@ final class LogCommandTest {
 
   @Test
   void verifyDetectsEveryFlippedBitOfFileLog() throws IOException {
-    Path log = member(true, 0).resolve("log");
+    Path log = member(0).resolve("log");
     Path segment = log.resolve("0000000000000001.log");
     byte[] whole = Files.readAllBytes(segment);
     int end = end(whole);
@@ -155,7 +144,7 @@ final class LogCommandTest {
 
   @Test
   void incompleteLastWriteIsNotDamage() throws IOException {
-    Path log = member(true, 0).resolve("log");
+    Path log = member(0).resolve("log");
     Path segment = log.resolve("0000000000000001.log");
     byte[] torn = Files.readAllBytes(segment);
     int end = end(torn);
@@ -170,87 +159,52 @@ final class LogCommandTest {
   }
 
   @Test
-  void damagedWriteAheadLogIsDetectedAndEarlierEntriesAreDumped() throws IOException {
-    Path log = member(false, 0).resolve("log");
-    Path wal = wal(log);
-    byte[] damaged = Files.readAllBytes(wal);
-    damaged[damaged.length / 2] ^= 1;
-    Files.write(wal, damaged);
-    Ctl verify = Ctl.run("log", "verify", log.toString());
-    assertThat(verify.exitCode()).as("%s", verify).isEqualTo(1);
-    assertThat(verify.out())
-        .contains("DAMAGED: " + wal, "the record at offset ")
-        .containsPattern("The log of g0 is unreadable after entry [1-3]?[0-9]\\n");
-    Ctl dump = Ctl.run("log", "dump", log.toString());
-    assertThat(dump.exitCode()).isEqualTo(1);
-    assertThat(dump.out().lines().count()).isBetween(2L, (long) ENTRIES);
-    assertThat(dump.out()).contains("noop");
-    assertThat(Files.readAllBytes(wal)).isEqualTo(damaged);
-  }
-
-  @Test
-  void truncatedLogVotesAsIfItHadTheRestOfTheTerm() throws IOException {
-    Path member = member(false, 0);
-    Path wal = wal(member.resolve("log"));
-    byte[] damaged = Files.readAllBytes(wal);
-    damaged[damaged.length / 2] ^= 1;
-    Files.write(wal, damaged);
+  void logIsTruncatedAtDamageOnlyOnRequestAndVotesAsIfItHadTheRestOfTheTerm() throws IOException {
+    Path member = member(10);
+    Path log = member.resolve("log");
+    damageEntry(log, 25);
+    List<byte[]> before = contents(log);
+    assertThat(Ctl.run("log", "verify", member.toString()).out())
+        .contains("The log of g0 is unreadable after entry 24");
     Ctl.expectFailure("Nothing was written", "log", "repair", member.toString());
-    Ctl.expectSuccess("log", "repair", member.toString(), "--lose-what-follows");
-    try (LogStore store = RocksLogStore.at(member.resolve("log"))) {
-      RestoredState repaired = store.open(GroupId.DEFAULT);
-      assertThat(repaired.lastIndex()).isBetween(1L, ENTRIES - 1L);
-      assertThat(repaired.hardState())
-          .isEqualTo(new HardState(3, Optional.of(NodeId.of("b")), new EntryId(3, Long.MAX_VALUE)));
-    }
-  }
-
-  @Test
-  void damagedAppliedEntryIsRepairedWithoutLoss() throws Exception {
-    Path member = member(false, 30);
-    corruptEntry(member.resolve("log"), 17);
-    Ctl verify = Ctl.run("log", "verify", member.toString());
-    assertThat(verify.exitCode()).isEqualTo(1);
-    assertThat(verify.out()).contains("DAMAGED", "g0 at index 17");
-    assertThat(Ctl.run("log", "dump", member.toString(), "--from=16", "--to=18").out())
-        .containsPattern("17 +- +DAMAGED");
-
-    Ctl repair = Ctl.expectSuccess("log", "repair", member.toString());
-    assertThat(repair.out()).contains("starts after 30@t3 and ends at 40; no entry is lost");
-    assertThat(member.resolve("log.damaged-1")).isDirectory();
-    Ctl.expectSuccess("log", "verify", member.toString());
-    try (LogStore store = RocksLogStore.at(member.resolve("log"))) {
-      RestoredState repaired = store.open(GroupId.DEFAULT);
-      assertThat(repaired.incarnation()).isEqualTo(2);
-      assertThat(repaired.hardState()).isEqualTo(new HardState(3, Optional.of(NodeId.of("b"))));
-      assertThat(repaired.base().membership().membership()).isEqualTo(MEMBERS);
-      assertThat(store.read(GroupId.DEFAULT, 31, 41, 1 << 20)).hasSize(10);
-    }
-  }
-
-  @Test
-  void logIsTruncatedAtDamagedUnappliedEntryOnlyOnRequest() throws Exception {
-    Path member = member(false, 10);
-    corruptEntry(member.resolve("log"), 17);
-    List<byte[]> before = contents(member.resolve("log"));
-    Ctl.expectFailure("Nothing was written", "log", "repair", member.toString());
-    assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
+    assertThat(contents(log)).containsExactlyElementsOf(before);
 
     Ctl cut = Ctl.expectSuccess("log", "repair", member.toString(), "--lose-what-follows");
-    assertThat(cut.out()).contains("ends at 16; later entries are lost");
-    try (LogStore store = RocksLogStore.at(member.resolve("log"))) {
+
+    assertThat(cut.out()).contains("ends at 24; later entries are lost");
+    assertThat(contents(member.resolve("log.damaged-1"))).containsExactlyElementsOf(before);
+    try (LogStore store = store(log)) {
       RestoredState repaired = store.open(GroupId.DEFAULT);
-      assertThat(repaired.lastIndex()).isEqualTo(16);
-      assertThat(repaired.hardState().lostThrough()).isEqualTo(new EntryId(3, ENTRIES));
+      assertThat(repaired.incarnation()).isEqualTo(2);
+      assertThat(repaired.hardState())
+          .isEqualTo(new HardState(3, Optional.of(NodeId.of("b")), new EntryId(3, Long.MAX_VALUE)));
+      assertThat(store.read(GroupId.DEFAULT, 1, ENTRIES, 1 << 20))
+          .isEqualTo(entries().subList(0, 24));
     }
+  }
+
+  @Test
+  void logIsNotTruncatedBelowTheState() throws IOException {
+    Path member = member(30);
+    damageEntry(member.resolve("log"), 17);
+    List<byte[]> before = contents(member.resolve("log"));
+
+    Ctl.expectFailure(
+        "readable only up to entry 16, but the state already contains entry 30",
+        "log",
+        "repair",
+        member.toString(),
+        "--lose-what-follows");
+
+    assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
   }
 
   /** Creates the data directory of a stopped member. */
-  private Path member(boolean fileLog, int applied) throws IOException {
+  private Path member(int applied) throws IOException {
     Path member = Files.createDirectories(dir.resolve("member"));
     Files.writeString(member.resolve("identity"), "of a member\n");
     List<Entry> entries = entries();
-    try (LogStore store = store(fileLog, member.resolve("log"))) {
+    try (LogStore store = store(member.resolve("log"))) {
       store.open(GroupId.DEFAULT);
       HardState hardState = new HardState(3, Optional.of(NodeId.of("b")));
       persist(store, Optional.of(hardState), Optional.of(SnapshotMeta.initial(MEMBERS)), List.of());
@@ -278,8 +232,8 @@ final class LogCommandTest {
     store.persist(List.of(new PersistBatch(GroupId.DEFAULT, 1, hardState, reset, entries)));
   }
 
-  private static LogStore store(boolean fileLog, Path log) {
-    return fileLog ? FileLogStore.at(log, 1 << 20) : RocksLogStore.at(log);
+  private static LogStore store(Path log) {
+    return FileLogStore.at(log, 1 << 20);
   }
 
   private static List<Entry> entries() {
@@ -307,31 +261,17 @@ final class LogCommandTest {
     return end;
   }
 
-  private static Path wal(Path log) throws IOException {
-    try (Stream<Path> files = Files.list(log)) {
-      return files
-          .filter(file -> file.getFileName().toString().matches("\\d+\\.log"))
-          .max(Comparator.naturalOrder())
-          .orElseThrow();
-    }
-  }
-
-  /** Changes an entry's value without invalidating RocksDB's checksums. */
-  private static void corruptEntry(Path log, int index) throws RocksDBException {
-    byte[] key = ByteBuffer.allocate(17).putLong(0).put((byte) 6).putLong(index).array();
-    try (Options options = new Options();
-        RocksDB db = RocksDB.open(options, log.toString())) {
-      byte[] value = db.get(key);
-      value[value.length - 1] ^= 1;
-      db.put(key, value);
-    }
+  private static void damageEntry(Path log, int index) throws IOException {
+    Path segment = log.resolve("0000000000000001.log");
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[new String(bytes, StandardCharsets.ISO_8859_1).indexOf("pod" + index)] ^= 1;
+    Files.write(segment, bytes);
   }
 
   private static List<byte[]> contents(Path log) throws IOException {
     List<byte[]> contents = new ArrayList<>();
     try (Stream<Path> files = Files.list(log)) {
-      // RocksDB writes its own messages to LOG.
-      for (Path file : files.filter(f -> !f.endsWith("LOG")).sorted().toList()) {
+      for (Path file : files.sorted().toList()) {
         contents.add(Files.readAllBytes(file));
       }
     }

@@ -1,7 +1,6 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.LogAudit;
 import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -14,9 +13,24 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.function.Consumer;
 
-/** A read-only view of the directory of a {@link SegmentedLog}. Like {@link LogRecovery}, but repairs nothing. */
-public final class FileLogAudit implements LogAudit {
+/**
+ * A read-only view of the {@link SegmentedLog} of a stopped node, for diagnostic tools. Verifies every record like
+ * {@link LogRecovery}, but repairs nothing, and reports corruption in {@link #findings} where possible. The log stays
+ * locked until the view is closed. Not thread-safe.
+ */
+public final class FileLogAudit implements AutoCloseable {
+  /**
+   * A problem in the log.
+   *
+   * @param isCorruption true for corrupt durable data; false for the remains of a crash, which the next start repairs
+   * @param description a text with the file and offset, or the group and index
+   */
+  public record Finding(boolean isCorruption, String description) {}
+
+  private static final long CHUNK_BYTES = 1 << 20;
+
   private final LogDirectory directory;
   private final ConcurrentNavigableMap<Long, Segment> segments;
   private final List<Finding> findings = new ArrayList<>();
@@ -86,19 +100,25 @@ public final class FileLogAudit implements LogAudit {
             });
   }
 
-  @Override
+  public boolean isDamaged() {
+    return findings.stream().anyMatch(Finding::isCorruption);
+  }
+
   public List<Finding> findings() {
     return findings;
   }
 
-  @Override
+  /**
+   * Returns the recoverable state of each group, with the incarnation of its last start. If the log is corrupt, the
+   * state includes only the records before the corruption. Groups whose state can't be determined are omitted.
+   */
   public SortedMap<GroupId, RestoredState> groups() {
     SortedMap<GroupId, RestoredState> groups = new TreeMap<>();
     readable.forEach((group, index) -> groups.put(group, index.restored()));
     return groups;
   }
 
-  @Override
+  /** Returns entries like {@link io.balsa.raft.spi.LogStore#read}. */
   public List<Entry> read(GroupId group, long fromIndex, long toIndex, long bytesMax) {
     GroupIndex index = readable.get(group);
     if (index == null || fromIndex < index.firstIndex() || fromIndex > index.lastIndex()) {
@@ -112,6 +132,19 @@ public final class FileLogAudit implements LogAudit {
       return reader.read(bytesMax);
     } finally {
       reader.releaseSegments();
+    }
+  }
+
+  /** Reads the readable entries from {@code fromIndex} to {@code toIndex} (exclusive), about a MiB at a time. */
+  public void readChunks(
+      GroupId group, long fromIndex, long toIndex, Consumer<List<Entry>> action) {
+    List<Entry> chunk;
+    for (long next = fromIndex; next < toIndex; next += chunk.size()) {
+      chunk = read(group, next, toIndex, CHUNK_BYTES);
+      if (chunk.isEmpty()) {
+        return;
+      }
+      action.accept(chunk);
     }
   }
 

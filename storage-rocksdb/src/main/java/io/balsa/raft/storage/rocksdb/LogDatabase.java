@@ -122,7 +122,7 @@ final class LogDatabase implements AutoCloseable {
   }
 
   /** Returns options with all available consistency checks. */
-  static Options verifying() {
+  private static Options verifying() {
     // Detects WAL files that are missing or truncated. The Java API has no setter for this option.
     Properties unlisted = new Properties();
     unlisted.setProperty("track_and_verify_wals_in_manifest", "true");

@@ -4,7 +4,6 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.disk.TwoSlotFile;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
-import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -21,27 +20,13 @@ final class WriteMark implements AutoCloseable {
   private final Path path;
   private final TwoSlotFile file;
 
-  private WriteMark(Disk disk, Path directory, Disk.Access access) {
+  private WriteMark(Disk disk, Path directory) {
     this.path = directory.resolve("MARK");
-    this.file = TwoSlotFile.open(disk, path, access, LAYOUT);
+    this.file = TwoSlotFile.open(disk, path, Disk.Access.CREATE, LAYOUT);
   }
 
   static WriteMark in(Disk disk, Path directory) {
-    return new WriteMark(disk, directory, Disk.Access.CREATE);
-  }
-
-  /** Like {@link #check}, but accepts a missing file instead of creating it. */
-  static void checkIn(Disk disk, Path directory, long sequence) {
-    try {
-      if (!disk.exists(directory.resolve("MARK"))) {
-        return;
-      }
-    } catch (IOException e) {
-      throw new StorageException("can't read " + directory.resolve("MARK") + ": " + e, e);
-    }
-    try (WriteMark mark = new WriteMark(disk, directory, Disk.Access.READ)) {
-      mark.check(sequence);
-    }
+    return new WriteMark(disk, directory);
   }
 
   /** Throws {@link StorageException} if {@code sequence}, the database's last write, precedes an acknowledged write. */

@@ -2,7 +2,6 @@ package io.balsa.raft.storage.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.file.disk.LogAudit.Finding;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.PersistBatch;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Damages one place of a log on RocksDB, which lies partly in sorted files and partly in the write-ahead log.
- * {@link RocksLogAudit} must report whatever the store refuses. {@code -Dsweep.cases=20000} runs more cases.
+ * {@code -Dsweep.cases=20000} runs more cases.
  */
 final class RocksCorruptionSweepTest {
   private static final GroupId GROUP = GroupId.of(0);
@@ -67,7 +66,6 @@ final class RocksCorruptionSweepTest {
     for (Map.Entry<String, byte[]> file : files.entrySet()) {
       Files.write(directory.resolve(file.getKey()), file.getValue());
     }
-    boolean auditedSound = isAuditedSound(directory);
     try (RocksLogStore store = RocksLogStore.at(directory)) {
       RestoredState found = store.open(GROUP);
       long first = found.base().index() + 1;
@@ -78,39 +76,10 @@ final class RocksCorruptionSweepTest {
       throw new AssertionError("neither refused nor whole: " + found);
     } catch (StorageException refused) {
       assertThat(refused).message().isNotBlank();
-      assertThat(auditedSound).as("what is refused was told before: %s", refused).isFalse();
       return CorruptionOutcome.REFUSED;
     } finally {
       Directories.delete(directory);
     }
-  }
-
-  /**
-   * Whether an audit, which changes nothing, finds no damage. It looks into rows that the store never reads any more, so it may
-   * find more than what is refused.
-   */
-  private static boolean isAuditedSound(Path directory) throws IOException {
-    Damage.Directory before = files(directory);
-    boolean sound;
-    try (RocksLogAudit audit = RocksLogAudit.open(directory)) {
-      audit
-          .groups()
-          .forEach(
-              (group, log) -> {
-                long first = log.base().index() + 1;
-                assertThat(audit.read(group, first, Long.MAX_VALUE, Long.MAX_VALUE))
-                    .hasSize((int) (log.lastIndex() - log.base().index()));
-              });
-      sound = audit.findings().stream().noneMatch(Finding::isCorruption);
-    } catch (StorageException refused) {
-      sound = false;
-    }
-    Damage.Directory after = files(directory);
-    before.remove("LOCK");
-    after.remove("LOCK");
-    assertThat(after.keySet()).isEqualTo(before.keySet());
-    after.forEach((name, content) -> assertThat(content).as(name).isEqualTo(before.get(name)));
-    return sound;
   }
 
   private static boolean isThatOf(LogModel model, RestoredState found, List<Entry> entries) {

@@ -95,8 +95,8 @@ final class SmallFilesTest {
     }
 
     private static boolean isRefused(Disk disk, long sequence) {
-      try {
-        WriteMark.checkIn(disk, DIRECTORY, sequence);
+      try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
+        mark.check(sequence);
         return false;
       } catch (DataCorruptionException e) {
         return true;

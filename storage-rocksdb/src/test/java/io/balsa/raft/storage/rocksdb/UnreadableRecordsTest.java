@@ -3,7 +3,6 @@ package io.balsa.raft.storage.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.file.disk.LogAudit.Finding;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -81,14 +80,6 @@ final class UnreadableRecordsTest {
   }
 
   private static void assertRefused(Path log, String message) {
-    try (RocksLogAudit audit = RocksLogAudit.open(log)) {
-      assertThat(audit.findings())
-          .filteredOn(Finding::isCorruption)
-          .extracting(Finding::description)
-          .first()
-          .asString()
-          .contains(message);
-    }
     assertThatThrownBy(() -> RocksLogStore.at(log))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining(message);
