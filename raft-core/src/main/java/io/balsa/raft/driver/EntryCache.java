@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -13,10 +14,9 @@ final class EntryCache {
    *      persisted                   in the store only     in both, evicted first     in memory only
    *   1 ─────────────────────────── firstIndex ──────────── persistedIndex ──────────── nextIndex
    *
-   * Only durable entries are evicted, because the log store can't return an entry before it is durable. The cache may
-   * therefore exceed its limit while entries wait for the disk. On a follower, the leader's in-flight window limits how
-   * many entries wait. On a leader whose disk is slower than the disks of its followers, even committed entries may
-   * still wait for the leader's disk.
+   * Only durable entries are evicted, because the log store can't return an entry before it is durable. The caches may
+   * therefore exceed their budget while entries wait for the disk; HostMemory limits both. On a leader whose disk is
+   * slower than the disks of its followers, even committed entries may still wait for the leader's disk.
    */
   private static final int SLOTS_MIN = 16;
 
@@ -27,7 +27,8 @@ final class EntryCache {
    */
   static final long REPLICATED_BYTES_MAX = 1 << 20;
 
-  private final long bytesMax;
+  /** The size of all caches of the host, which includes {@link #bytes}. */
+  private AtomicLong hostBytes;
 
   /** Entry i is in slot i modulo the length, which is a power of two. */
   private @Nullable Entry[] slots = new @Nullable Entry[SLOTS_MIN];
@@ -41,8 +42,8 @@ final class EntryCache {
 
   private long bytes;
 
-  EntryCache(long bytesMax, long lastIndex) {
-    this.bytesMax = bytesMax;
+  EntryCache(AtomicLong hostBytes, long lastIndex) {
+    this.hostBytes = hostBytes;
     this.firstIndex = lastIndex + 1;
     this.nextIndex = lastIndex + 1;
     this.persistedIndex = lastIndex;
@@ -65,7 +66,7 @@ final class EntryCache {
       }
       slots[slot(nextIndex)] = entry;
       nextIndex++;
-      bytes += entry.sizeBytes();
+      count(entry.sizeBytes());
     }
     evict();
   }
@@ -76,15 +77,26 @@ final class EntryCache {
     persistedIndex = baseIndex;
   }
 
-  /** Evicts all durable entries. Called when the group becomes idle. */
-  synchronized void evictPersisted() {
-    while (firstIndex < nextIndex && firstIndex <= persistedIndex) {
+  /** Evicts the oldest durable entries until the cache has at most this size. */
+  synchronized void shrinkTo(long bytesMax) {
+    while (bytes > bytesMax && firstIndex <= persistedIndex) {
       remove(firstIndex);
       firstIndex++;
     }
     if (firstIndex == nextIndex) {
       slots = new @Nullable Entry[SLOTS_MIN];
     }
+  }
+
+  /** Returns the cache's memory to the host's budget. The threads of the closed group may still read the cache. */
+  synchronized void close() {
+    hostBytes.addAndGet(-bytes);
+    hostBytes = new AtomicLong();
+    shrinkTo(0);
+  }
+
+  synchronized boolean isEmpty() {
+    return firstIndex == nextIndex;
   }
 
   /**
@@ -150,21 +162,22 @@ final class EntryCache {
   }
 
   private void evict() {
-    while (firstIndex < nextIndex && firstIndex <= persistedIndex && exceedsLimit()) {
+    while (bytes > REPLICATED_BYTES_MAX && firstIndex <= Math.min(persistedIndex, replicatedIndex)) {
       remove(firstIndex);
       firstIndex++;
     }
   }
 
-  private boolean exceedsLimit() {
-    return bytes > bytesMax || (bytes > REPLICATED_BYTES_MAX && firstIndex <= replicatedIndex);
+  private void count(long addedBytes) {
+    bytes += addedBytes;
+    hostBytes.addAndGet(addedBytes);
   }
 
   private void remove(long index) {
     Entry entry = slots[slot(index)];
     Invariant.check(entry != null && entry.index() == index, "no entry %d in the cache", index);
     if (entry != null) {
-      bytes -= entry.sizeBytes();
+      count(-entry.sizeBytes());
     }
     slots[slot(index)] = null;
   }

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
@@ -122,6 +123,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return context.group();
   }
 
+  EntryCache cache() {
+    return context.log().cache();
+  }
+
   /** Returns the time at which {@link #finishIteration} must be called even if no event arrives. */
   long deadline() {
     return deadline;
@@ -148,7 +153,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   // ---- Inputs
 
   void propose(Bytes command, ProposalListener<R> listener, long now) {
-    if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX) {
+    if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX || context.host().memory().isLogBacklogFull()) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
     }
@@ -235,7 +240,15 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
+  private static boolean addsEntries(Message message) {
+    return message instanceof ProposeRequest
+        || (message instanceof AppendRequest append && !append.entries().isEmpty());
+  }
+
   void receive(NodeId from, Message message, long now) {
+    if (addsEntries(message) && context.host().memory().isLogBacklogFull()) {
+      return; // Raft tolerates lost messages.
+    }
     if (message instanceof InstallSnapshotRequest request) {
       if (!kindCheck.accepts(request)) {
         return;
@@ -320,12 +333,12 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     monitoredPeers = core.monitoredPeers();
     CoreStatus status = core.status();
     if (status.quiescent() && !publishedStatus.current().quiescent()) {
-      context.log().cache().evictPersisted();
+      cache().shrinkTo(0);
     }
     if (hasNothingLeftToApply(status) && !hasNothingLeftToApply(publishedStatus.current())) {
       applier.abandonRequests();
     }
-    context.log().cache().markReplicated(replicatedIndex(status));
+    cache().markReplicated(replicatedIndex(status));
     updatePeers(status);
     publishedStatus.publish(status, now);
     transfers.update(status, core.transferTarget(), now);
@@ -374,7 +387,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     // Installing a snapshot must come first: the apply thread must stop reading queued ranges
     // before the log is reset.
     installOrRelease(ready.install());
-    ready.persist().ifPresent(this::cache);
+    ready.persist().ifPresent(this::addToCache);
     if (ready.persist().isPresent() || ready.compact().isPresent() || !isAllDurable()) {
       submitWrite(ready);
     } else {
@@ -442,9 +455,14 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     snapshotReported = false;
   }
 
-  private void cache(PersistBatch batch) {
-    batch.resetTo().ifPresent(base -> context.log().cache().reset(base.index()));
-    context.log().cache().append(batch.entries());
+  private static long bytesOf(PersistBatch batch) {
+    return batch.entries().stream().mapToLong(Entry::sizeBytes).sum();
+  }
+
+  private void addToCache(PersistBatch batch) {
+    context.host().memory().unwrittenBytes().addAndGet(bytesOf(batch));
+    batch.resetTo().ifPresent(base -> cache().reset(base.index()));
+    cache().append(batch.entries());
   }
 
   // ---- Calls from the log writer thread
@@ -456,11 +474,12 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   @Override
   public void onDurable(PersistBatch batch) {
+    context.host().memory().unwrittenBytes().addAndGet(-bytesOf(batch));
     durablePersistId = batch.persistId();
     batch.hardState().ifPresent(hardState -> durableTerm = hardState.term());
     List<Entry> entries = batch.entries();
     if (!entries.isEmpty()) {
-      context.log().cache().markPersisted(entries.get(entries.size() - 1).id());
+      cache().markPersisted(entries.get(entries.size() - 1).id());
     }
   }
 

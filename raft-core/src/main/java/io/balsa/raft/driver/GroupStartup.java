@@ -126,7 +126,7 @@ final class GroupStartup<R> {
             ThreadLocalRandom.current().nextLong(),
             now);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
-    EntryCache cache = new EntryCache(config.entryCacheBytesMax(), log.lastIndex());
+    EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());
     GroupContext<R> context =
         new GroupContext<>(
             group,

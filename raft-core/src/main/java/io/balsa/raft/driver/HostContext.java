@@ -16,6 +16,7 @@ record HostContext(
     NodeId self,
     RaftConfig config,
     LongSupplier clock,
+    HostMemory memory,
     Inbox inbox,
     PeerSender peerSender,
     HostPeers peers,

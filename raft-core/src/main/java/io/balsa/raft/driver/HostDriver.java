@@ -87,7 +87,8 @@ public final class HostDriver implements AutoCloseable {
         new HostFailureDetector(
             newStartId(), config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
     HostPeers peers = new HostPeers(self, peerSender);
-    this.eventHandler = new HostEventHandler(clock, peerSender, peers, failureDetector, this::fail);
+    HostMemory memory = new HostMemory(config);
+    this.eventHandler = new HostEventHandler(clock, memory, peerSender, peers, failureDetector, this::fail);
     this.eventLoop =
         new EventLoop(
             config.inboxBytesMax(), this::stopReason, clock, eventHandler, peerSender::execute);
@@ -96,6 +97,7 @@ public final class HostDriver implements AutoCloseable {
             self,
             config,
             clock,
+            memory,
             eventLoop.inbox(),
             peerSender,
             peers,

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HostEventHandler implements EventLoop.Handler {
   private final LongSupplier clock;
+  private final HostMemory memory;
   private final OutboundBatch outbox;
   private final HostPeers peers;
   private final HostFailureDetector failureDetector;
@@ -44,11 +45,13 @@ final class HostEventHandler implements EventLoop.Handler {
 
   HostEventHandler(
       LongSupplier clock,
+      HostMemory memory,
       PeerSender peerSender,
       HostPeers peers,
       HostFailureDetector failureDetector,
       FatalErrorHandler failStop) {
     this.clock = clock;
+    this.memory = memory;
     this.outbox = new OutboundBatch(peerSender);
     this.peers = peers;
     this.failureDetector = failureDetector;
@@ -96,6 +99,7 @@ final class HostEventHandler implements EventLoop.Handler {
 
   void add(GroupEventHandler<?> group) {
     groups.put(group.group(), group);
+    memory.add(group.cache());
     touch(group);
   }
 
@@ -113,6 +117,7 @@ final class HostEventHandler implements EventLoop.Handler {
     if (groups.remove(group.group(), group)) {
       byDeadline.remove(group);
       touched.remove(group);
+      memory.remove(group.cache());
       group.monitoredPeers().forEach(failureDetector::stopMonitoring);
       peers.onClosed(group.group());
     }
@@ -174,6 +179,7 @@ final class HostEventHandler implements EventLoop.Handler {
     }
     touched.clear();
     outbox.flush();
+    memory.trimCaches();
   }
 
   private void finishIteration(GroupEventHandler<?> group) {

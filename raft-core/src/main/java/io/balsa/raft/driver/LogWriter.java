@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * ({@link StorageRetry}).
  */
 final class LogWriter implements Runnable {
-  /** Bounded by the leader's in-flight window on a follower, and by {@code uncommittedBytesMax} on a leader. */
+  /** Bounded by {@link HostMemory#isLogBacklogFull}. */
   private final BlockingMailbox<Item> mailbox;
 
   private final LogStore store;

@@ -68,7 +68,7 @@ final class ProposalTable<R> {
       long id = nextId++;
       reason = stopped;
       if (reason == null) {
-        Pending<R> pending = new Pending<>(id, nowNanos + timeoutNanos, listener);
+        Pending<R> pending = new Pending<>(id, nowNanos + timeoutNanos, appliedIndex, listener);
         byDeadline.add(pending);
         undecided.put(id, pending);
         return id;
@@ -299,6 +299,8 @@ final class ProposalTable<R> {
   private void clearUnneededResults() {
     if (undecided.isEmpty()) {
       recent.clear();
+    } else {
+      recent.discardThrough(byDeadline.element().appliedBefore);
     }
   }
 
@@ -306,13 +308,18 @@ final class ProposalTable<R> {
   private static final class Pending<R> {
     final long id;
     final long deadlineNanos;
+
+    /** The applied index when the proposal was made. Its entry has a higher index. */
+    final long appliedBefore;
+
     @Nullable ProposalListener<R> listener;
     @Nullable EntryId entry;
     @Nullable Pending<R> next;
 
-    Pending(long id, long deadlineNanos, ProposalListener<R> listener) {
+    Pending(long id, long deadlineNanos, long appliedBefore, ProposalListener<R> listener) {
       this.id = id;
       this.deadlineNanos = deadlineNanos;
+      this.appliedBefore = appliedBefore;
       this.listener = listener;
     }
 

@@ -287,7 +287,10 @@ public final class RaftConfig {
 
     /**
      * The maximum total size of a leader's pending entries. An entry is pending until it is both committed and durable
-     * on the leader's own disk. The leader rejects proposals that would exceed this limit. Default: 64 MiB.
+     * on the leader's own disk. The leader rejects proposals that would exceed this limit.
+     *
+     * <p>The same limit applies to the entries of all groups together that wait for the host's disk, on leaders and on
+     * followers. While they exceed it, the host rejects proposals and accepts no entries from peers. Default: 64 MiB.
      */
     public Builder uncommittedBytesMax(long value) {
       uncommittedBytesMax = value;
@@ -303,7 +306,7 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The maximum size of each group's cache of recent entries. Default: 64 MiB. */
+    /** The maximum size of the recent entries that a host caches, for all its groups together. Default: 64 MiB. */
     public Builder entryCacheBytesMax(long value) {
       entryCacheBytesMax = value;
       return this;

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,9 +16,11 @@ final class EntryCacheTest {
   private static final int PAYLOAD_BYTES = 68;
   private static final long ENTRY_BYTES = PAYLOAD_BYTES + Entry.OVERHEAD_BYTES;
 
+  private final AtomicLong hostBytes = new AtomicLong();
+
   @Test
   void cacheReturnsAppendedEntries() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 10);
+    EntryCache cache = new EntryCache(hostBytes, 10);
     cache.append(entries(1, 11, 210));
     assertThat(cache.firstIndex()).isEqualTo(11);
     assertThat(cache.read(11, 211, Long.MAX_VALUE)).isEqualTo(entries(1, 11, 210));
@@ -28,7 +31,7 @@ final class EntryCacheTest {
 
   @Test
   void readReturnsAtLeastOneEntryWithinTheByteLimit() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 9));
     assertThat(cache.read(1, 10, 1)).hasSize(1);
     assertThat(cache.read(1, 10, 3 * ENTRY_BYTES)).hasSize(3);
@@ -36,15 +39,15 @@ final class EntryCacheTest {
   }
 
   @Test
-  void evictPersistedRemovesAllDurableEntries() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 0);
+  void shrinkingToZeroRemovesAllDurableEntries() {
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 100));
     cache.markPersisted(new EntryId(1, 90));
-    cache.evictPersisted();
+    cache.shrinkTo(0);
     assertThat(cache.firstIndex()).isEqualTo(91);
     assertThat(cache.read(91, 101, Long.MAX_VALUE)).isEqualTo(entries(1, 91, 100));
     cache.markPersisted(new EntryId(1, 100));
-    cache.evictPersisted();
+    cache.shrinkTo(0);
     assertThat(cache.firstIndex()).isEqualTo(101);
     cache.append(entries(1, 101, 200));
     assertThat(cache.read(101, 201, Long.MAX_VALUE)).isEqualTo(entries(1, 101, 200));
@@ -54,7 +57,7 @@ final class EntryCacheTest {
   void onlyRecentReplicatedEntriesAreKept() {
     long kept = EntryCache.REPLICATED_BYTES_MAX / ENTRY_BYTES;
     long last = 3 * kept;
-    EntryCache cache = new EntryCache(10 * EntryCache.REPLICATED_BYTES_MAX, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, (int) last));
     cache.markPersisted(new EntryId(1, last));
     assertThat(cache.firstIndex()).isEqualTo(1);
@@ -66,18 +69,21 @@ final class EntryCacheTest {
 
   @Test
   void entriesAreNotEvictedBeforeTheyAreDurable() {
-    EntryCache cache = new EntryCache(2 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 9));
+    cache.shrinkTo(2 * ENTRY_BYTES);
     assertThat(cache.firstIndex()).isEqualTo(1);
     cache.markPersisted(new EntryId(1, 3));
+    cache.shrinkTo(2 * ENTRY_BYTES);
     assertThat(cache.firstIndex()).isEqualTo(4);
     cache.markPersisted(new EntryId(1, 9));
+    cache.shrinkTo(2 * ENTRY_BYTES);
     assertThat(cache.firstIndex()).isEqualTo(8);
   }
 
   @Test
   void newSuffixReplacesOldOne() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 9));
     cache.append(entries(2, 5, 6));
     assertThat(cache.read(4, 10, Long.MAX_VALUE))
@@ -87,9 +93,10 @@ final class EntryCacheTest {
 
   @Test
   void suffixThatStartsBeforeTheCacheReplacesItsWholeContent() {
-    EntryCache cache = new EntryCache(2 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 9));
     cache.markPersisted(new EntryId(1, 9));
+    cache.shrinkTo(2 * ENTRY_BYTES);
     cache.append(entries(2, 4, 5));
     assertThat(cache.firstIndex()).isEqualTo(4);
     assertThat(cache.read(4, 9, Long.MAX_VALUE)).isEqualTo(entries(2, 4, 5));
@@ -97,18 +104,20 @@ final class EntryCacheTest {
 
   @Test
   void completedWriteOfReplacedEntriesMakesNothingEvictable() {
-    EntryCache cache = new EntryCache(ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 3));
     cache.append(entries(2, 2, 3));
     cache.markPersisted(new EntryId(1, 3)); // the first batch, whose entries 2 and 3 were replaced
+    cache.shrinkTo(ENTRY_BYTES);
     assertThat(cache.firstIndex()).isEqualTo(1);
     cache.markPersisted(new EntryId(2, 3));
+    cache.shrinkTo(ENTRY_BYTES);
     assertThat(cache.firstIndex()).isEqualTo(3);
   }
 
   @Test
   void cacheStartsAfterTheBaseOnceReset() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 9));
     cache.reset(100);
     assertThat(cache.firstIndex()).isEqualTo(101);
@@ -119,7 +128,7 @@ final class EntryCacheTest {
 
   @Test
   void gapViolatesInvariant() {
-    EntryCache cache = new EntryCache(1000 * ENTRY_BYTES, 0);
+    EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 3));
     assertThatThrownBy(() -> cache.append(entries(1, 5, 5)))
         .isInstanceOf(InvariantViolation.class)

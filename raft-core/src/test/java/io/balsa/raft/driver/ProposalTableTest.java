@@ -115,6 +115,22 @@ final class ProposalTableTest {
     assertOutcome(later, "unknown");
   }
 
+  /** Under a steady load, some proposal is always undecided. */
+  @Test
+  void resultsOlderThanAllOpenProposalsAreReleased() {
+    long first = register(0);
+    apply(new EntryId(3, 1));
+    long second = register(0);
+    long third = register(0);
+    apply(new EntryId(3, 2));
+    accept(first, 1, new EntryId(3, 1));
+    table.expire(0);
+    accept(second, 1, new EntryId(3, 2));
+    accept(third, 1, new EntryId(3, 1)); // No leader would say so; it shows that the result is gone.
+    assertOutcome(second, "committed 2@t3 result-2@t3");
+    assertOutcome(third, "unknown");
+  }
+
   @Test
   void decisionsWithoutEntryCompleteImmediately() {
     long first = register(0);
