@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.balsa.kv.model.HostAndPort;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.raft.driver.OfflineLog;
 import java.net.URI;
 import java.util.List;
@@ -134,6 +135,15 @@ final class ArchitectureTest {
     for (String method : List.of("getHost", "getPort")) {
       noClasses().should().callMethod(URI.class, method).check(CLASSES);
     }
+  }
+
+  @Test
+  void onlyTheMemoryPlanReadsTheSizeOfTheHeap() {
+    noClasses()
+        .that(not(type(MemoryPlan.class)))
+        .should()
+        .callMethod(Runtime.class, "maxMemory")
+        .check(CLASSES);
   }
 
   private static String within(String layer) {

@@ -81,7 +81,7 @@ final class LogRepairCommand implements Callable<Integer> {
     }
     EntryId applied =
         log.state().isPresent()
-            ? StateFiles.applied(log.state().get(), KvStateConfig.DEFAULT)
+            ? StateFiles.applied(log.state().get(), KvStateConfig.ofTool())
             : EntryId.ZERO;
     for (RestoredState readable : audit.groups().values()) {
       if (applied.index() > readable.lastIndex()) {

@@ -62,9 +62,9 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     try {
       return saved.createState(
           unpacked,
-          KvStateConfig.DEFAULT,
+          KvStateConfig.ofTool(),
           new ProgressLine(command.commandLine().getErr(), "verified"),
-          () -> StateFiles.summary(unpacked, KvStateConfig.DEFAULT));
+          () -> StateFiles.summary(unpacked, KvStateConfig.ofTool()));
     } finally {
       FileTree.delete(unpacked);
     }

@@ -8,6 +8,7 @@ import io.balsa.kv.server.config.LogFlags;
 import io.balsa.kv.server.config.ServerConfig;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  */
 public final class EmbeddedMember implements AutoCloseable {
+  static final long MEMORY_BYTES_DEFAULT = 64 << 20;
+
   private static final Logger log = LoggerFactory.getLogger(EmbeddedMember.class);
 
   private final KvServer server;
@@ -61,7 +64,10 @@ public final class EmbeddedMember implements AutoCloseable {
   }
 
   static EmbeddedMember start(List<String> args, MemberComponents components) {
-    Flags flags = Flags.parse(args, new TreeMap<>());
+    // The heap belongs to the application. If the flag is given, too, the last value counts.
+    List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
+    all.addAll(args);
+    Flags flags = Flags.parse(all, new TreeMap<>());
     if (!LogFlags.parse(flags).equals(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())))) {
       throw new UsageException(
           "an embedded member logs through SLF4J: remove the flags for the log, and configure the"

@@ -31,6 +31,7 @@ public final class EmbeddedStore implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   private final List<String> flags;
+  private final long memoryBytes;
   private final StoreDirectory directory;
   private final LoopbackPorts ports;
 
@@ -41,6 +42,7 @@ public final class EmbeddedStore implements AutoCloseable {
 
   private EmbeddedStore(Builder builder) {
     this.flags = builder.flags;
+    this.memoryBytes = builder.memoryBytes;
     this.directory = StoreDirectory.open(builder.dataDir);
     try {
       this.ports = directory.reservePorts(2 * builder.members);
@@ -77,6 +79,7 @@ public final class EmbeddedStore implements AutoCloseable {
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=" + initialCluster(),
                 "--balsa-bootstrap-quorum=all",
+                "--balsa-memory=" + memoryBytes,
                 "--socket-reuse-port=" + ports.isShared()));
     all.addAll(flags);
     return EmbeddedMember.start(
@@ -150,6 +153,7 @@ public final class EmbeddedStore implements AutoCloseable {
     private static final int MEMBERS_MAX = 7;
 
     private int members = 1;
+    private long memoryBytes = EmbeddedMember.MEMORY_BYTES_DEFAULT;
     private Optional<Path> dataDir = Optional.empty();
     private List<String> flags = List.of();
 
@@ -168,6 +172,15 @@ public final class EmbeddedStore implements AutoCloseable {
     /** Makes the store permanent. The directory is created if necessary. The store keeps its ports. */
     public Builder dataDir(Path dir) {
       dataDir = Optional.of(dir);
+      return this;
+    }
+
+    /**
+     * Sets how many bytes of the application's heap each member may use: at least 32 MiB, and 64 MiB by default. A member
+     * needs up to as much again outside the heap.
+     */
+    public Builder memory(long bytes) {
+      memoryBytes = bytes;
       return this;
     }
 

@@ -37,6 +37,7 @@ public final class MembershipFeature implements Feature {
   public record PeerPort(
       URI listen,
       boolean reusePort,
+      long sendQueueBytes,
       Optional<TlsContexts> tls,
       boolean verifiesAddresses,
       PeerPortClient client,
@@ -64,6 +65,7 @@ public final class MembershipFeature implements Feature {
             .clusterId(context.clusterId())
             .bind(MemberUrls.address(port.listen()))
             .reusePort(port.reusePort())
+            .outboundBytesMax(port.sendQueueBytes())
             .unknownPeerHandler(service);
     if (port.tls().isPresent()) {
       // A member with an http URL also accepts TLS, because its URL in the member list may already

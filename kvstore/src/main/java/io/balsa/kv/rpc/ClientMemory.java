@@ -1,5 +1,8 @@
 package io.balsa.kv.rpc;
 
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
+
 /**
  * The memory that all clients together can make this member use. Immutable.
  *
@@ -21,18 +24,12 @@ public record ClientMemory(
           MemoryBudget.UNLIMITED,
           new ClientRejections());
 
-  private static final int RESPONSES_HEAP_FRACTION = 4;
-  private static final int REQUESTS_HEAP_FRACTION = 8;
-  private static final int WATCHES_HEAP_FRACTION = 8;
-  private static final int LEASES_HEAP_FRACTION = 8;
-
-  /** Returns budgets in proportion to this JVM's maximum heap size. */
-  public static ClientMemory ofHeap() {
+  public static ClientMemory of(MemoryPlan plan) {
     return new ClientMemory(
-        MemoryBudget.ofHeap(RESPONSES_HEAP_FRACTION),
-        MemoryBudget.ofHeap(REQUESTS_HEAP_FRACTION),
-        MemoryBudget.ofHeap(WATCHES_HEAP_FRACTION),
-        MemoryBudget.ofHeap(LEASES_HEAP_FRACTION),
+        new MemoryBudget(plan.bytes(Part.RESPONSES)),
+        new MemoryBudget(plan.bytes(Part.REQUESTS)),
+        new MemoryBudget(plan.bytes(Part.WATCHES)),
+        new MemoryBudget(plan.bytes(Part.LEASES)),
         new ClientRejections());
   }
 }

@@ -43,11 +43,6 @@ public final class MemoryBudget {
     this.largeBytesMax = bytesMax - bytesMax / 4;
   }
 
-  /** Returns a budget for a fraction of the JVM's maximum heap size. */
-  public static MemoryBudget ofHeap(int fraction) {
-    return new MemoryBudget(Runtime.getRuntime().maxMemory() / fraction);
-  }
-
   /** Opens an empty reservation, which the caller must close. */
   public Reservation open() {
     return new Reservation();

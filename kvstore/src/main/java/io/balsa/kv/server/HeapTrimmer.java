@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.model.MemoryPlan;
 import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -51,8 +52,8 @@ final class HeapTrimmer implements Runnable {
   static void start() {
     Runtime runtime = Runtime.getRuntime();
     if (System.getProperty("org.graalvm.nativeimage.imagecode") != null
-        || runtime.maxMemory() > HEAP_BYTES_MAX
-        || runtime.totalMemory() * GROWTH_MAX >= runtime.maxMemory()) {
+        || MemoryPlan.jvmHeapBytes() > HEAP_BYTES_MAX
+        || runtime.totalMemory() * GROWTH_MAX >= MemoryPlan.jvmHeapBytes()) {
       return;
     }
     HeapTrimmer trimmer = new HeapTrimmer(runtime::totalMemory, System::gc, System::nanoTime);

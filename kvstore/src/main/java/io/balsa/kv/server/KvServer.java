@@ -140,8 +140,7 @@ public final class KvServer implements AutoCloseable {
             member.metrics(),
             member.memory().responses());
     resources.add("the HTTP endpoint", endpoint::close);
-    ClientLimits limits =
-        ClientLimits.ofHeap(member.memory(), member.pacer(), config.clientPort().messageBytesMax());
+    ClientLimits limits = clientLimits();
     serveHttp(metrics.secured(tls), endpoint.monitoring(), limits.forMonitoring());
     serveHttp(httpSockets, endpoint.handler(), limits);
     ClientPort port =
@@ -183,6 +182,23 @@ public final class KvServer implements AutoCloseable {
               + conflict.get()
               + ". Correct the flags; if they are right, add --initial-cluster-state=existing");
     }
+  }
+
+  private ClientLimits clientLimits() {
+    ClientLimits limits =
+        ClientLimits.of(
+            config.memory(),
+            config.descriptors().clientConnections(),
+            member.memory(),
+            member.pacer(),
+            config.clientPort().messageBytesMax());
+    log.info(
+        "memory plan: {}; up to {} client connections and {} calls, with a limit of {} open files",
+        config.memory(),
+        limits.connections().connectionsMax(),
+        limits.callsMax(),
+        config.descriptors().limit());
+    return limits;
   }
 
   private ClientSockets bind(List<URI> urls, String purpose) {

@@ -22,6 +22,7 @@ import io.balsa.kv.members.LeaderCertificateVerifier;
 import io.balsa.kv.members.MembershipFeature;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.Feature;
@@ -72,7 +73,7 @@ final class LocalMember {
   private static final Logger log = LoggerFactory.getLogger(LocalMember.class);
 
   private final ServerConfig config;
-  private final ClientMemory memory = ClientMemory.ofHeap();
+  private final ClientMemory memory;
   private final MemberIdentity self;
   private final ClusterMembers members;
   private final MemberContext context;
@@ -105,6 +106,7 @@ final class LocalMember {
       MemberTls tls,
       ResourceStack resources) {
     this.config = config;
+    this.memory = ClientMemory.of(config.memory());
     this.self = self;
     KvStateMachine state = components.state(directory.state(), config.state());
     resources.add("the state", state::close);
@@ -229,6 +231,7 @@ final class LocalMember {
         new MembershipFeature.PeerPort(
             config.urls().listenPeer().get(0),
             config.reusePort(),
+            config.memory().bytes(Part.SEND_QUEUES),
             tls.peerPort(),
             config.peerTls().verifiesAddresses(),
             peerPorts,

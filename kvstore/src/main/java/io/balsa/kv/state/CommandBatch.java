@@ -69,9 +69,6 @@ import java.util.zip.CRC32C;
  * or not at all. Confined to the apply thread.
  */
 final class CommandBatch {
-  /** A batch is full when its writes and events reach this size. */
-  private static final long RETAINED_BYTES_MAX = 16 << 20;
-
   /** The multiplier of the state hash. It is odd, so that the multiplication is invertible and loses no information. */
   private static final long HASH_FACTOR = 0x9e3779b97f4a7c15L;
 
@@ -110,18 +107,25 @@ final class CommandBatch {
   /** Counts keys in the state before this batch. */
   private final KeyCounter countBefore;
 
+  private final long bytesMax;
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
 
   /**
    * @param published the state before this batch
    * @param responseMemory the memory that may be used for the responses to clients
+   * @param bytesMax the memory for writes and events; the batch is full at half of it, which leaves room for a command
    */
   CommandBatch(
-      BatchOverlay rows, PublishedState published, Alarms alarms, ResultMemory responseMemory) {
+      BatchOverlay rows,
+      PublishedState published,
+      Alarms alarms,
+      ResultMemory responseMemory,
+      long bytesMax) {
     AppliedStateRow before = published.state();
     this.countBefore = KeyCounter.of(published.reader(), published.rangeCache());
     this.responseMemory = responseMemory;
+    this.bytesMax = bytesMax;
     this.rows = rows;
     this.appliedBefore = before.applied();
     this.entry = before.applied();
@@ -176,7 +180,7 @@ final class CommandBatch {
   }
 
   boolean isFull() {
-    return rows.bytes() + eventBytes >= RETAINED_BYTES_MAX;
+    return rows.bytes() + eventBytes >= bytesMax / 2;
   }
 
   EntryId entry() {
@@ -359,7 +363,7 @@ final class CommandBatch {
   }
 
   private MvccWriter writer() {
-    return new MvccWriter(rows, revision, compacted, 2 * RETAINED_BYTES_MAX - eventBytes);
+    return new MvccWriter(rows, revision, compacted, bytesMax - eventBytes);
   }
 
   /** Adds the writes of this batch. */

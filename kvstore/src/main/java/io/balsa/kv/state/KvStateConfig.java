@@ -1,5 +1,7 @@
 package io.balsa.kv.state;
 
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.RocksSettings;
@@ -11,28 +13,25 @@ import io.balsa.kv.state.store.RocksSettings;
  *     {@link KvStateMachine#compactStep} must be called instead
  * @param memtableBytes the size of RocksDB's memtables. After a crash, up to this amount of data is replayed from the
  *     Raft log
- * @param valueCacheBytes the size of the off-heap cache for the values that clients or watchers need
  * @param rangeCacheBytes the size of the heap cache for range responses
  * @param segmentKeys the average number of keys in a segment of the range cache, a power of two
+ * @param memory the sizes of the other caches and of a batch
+ * @param openFilesMax the number of files that RocksDB may keep open; -1 for no limit
  */
 public record KvStateConfig(
     boolean backgroundCompaction,
     CompactionConfig compaction,
     long memtableBytes,
     long blockCacheBytes,
-    long valueCacheBytes,
     long rangeCacheBytes,
-    int segmentKeys) {
-  private static final int HEAP_FRACTION = 8;
+    int segmentKeys,
+    MemoryPlan memory,
+    int openFilesMax) {
   private static final int SEGMENT_KEYS = 64;
 
-  private static final long MEMTABLE_BYTES_MAX = 16L << 20;
-  private static final long BLOCK_CACHE_BYTES_MAX = 128L << 20;
+  public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, -1);
 
-  /** The memory of RocksDB shrinks with the heap, so that a member with a small heap fits into a small container. */
-  public static final KvStateConfig DEFAULT = forHeap(Runtime.getRuntime().maxMemory());
-
-  /** Creates a configuration whose caches for values and ranges grow with the maximum heap size. */
+  /** Creates a configuration with the default sizes, except for RocksDB. */
   public KvStateConfig(
       boolean backgroundCompaction,
       CompactionConfig compaction,
@@ -43,9 +42,10 @@ public record KvStateConfig(
         compaction,
         memtableBytes,
         blockCacheBytes,
-        valueCacheBytes(Runtime.getRuntime().maxMemory()),
-        Runtime.getRuntime().maxMemory() / HEAP_FRACTION,
-        SEGMENT_KEYS);
+        DEFAULT.rangeCacheBytes,
+        SEGMENT_KEYS,
+        DEFAULT.memory,
+        DEFAULT.openFilesMax);
   }
 
   public KvStateConfig {
@@ -53,59 +53,48 @@ public record KvStateConfig(
       throw new IllegalArgumentException(
           "memtableBytes and blockCacheBytes must be at least 64 KiB each");
     }
-    if (valueCacheBytes < 0 || rangeCacheBytes < 0 || Integer.bitCount(segmentKeys) != 1) {
+    if (rangeCacheBytes < 0 || Integer.bitCount(segmentKeys) != 1) {
       throw new IllegalArgumentException(
-          "the sizes of caches must not be negative, and segmentKeys must be a power of two");
+          "rangeCacheBytes must not be negative, and segmentKeys must be a power of two");
     }
   }
 
-  /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */
-  private static long valueCacheBytes(long heapBytes) {
-    return Math.max(1 << 20, (heapBytes - (32 << 20)) / 5);
-  }
-
-  static KvStateConfig forHeap(long heapBytes) {
+  public static KvStateConfig of(MemoryPlan memory, int openFilesMax) {
     return new KvStateConfig(
         true,
         CompactionConfig.DEFAULT,
-        Math.min(MEMTABLE_BYTES_MAX, heapBytes / 16),
-        Math.min(BLOCK_CACHE_BYTES_MAX, heapBytes / 3));
+        memory.memtableBytes(),
+        memory.blockCacheBytes(),
+        memory.bytes(Part.RANGE_CACHE),
+        SEGMENT_KEYS,
+        memory,
+        openFilesMax);
+  }
+
+  /** Returns the settings for a tool that has its JVM to itself. */
+  public static KvStateConfig ofTool() {
+    return of(MemoryPlan.ofTool(), -1);
   }
 
   public KvStateConfig withoutBackgroundCompaction() {
-    return new KvStateConfig(
-        false,
-        compaction,
-        memtableBytes,
-        blockCacheBytes,
-        valueCacheBytes,
-        rangeCacheBytes,
-        segmentKeys);
+    return with(false, compaction, rangeCacheBytes, segmentKeys);
   }
 
   public KvStateConfig withCompaction(CompactionConfig newCompaction) {
-    return new KvStateConfig(
-        backgroundCompaction,
-        newCompaction,
-        memtableBytes,
-        blockCacheBytes,
-        valueCacheBytes,
-        rangeCacheBytes,
-        segmentKeys);
+    return with(backgroundCompaction, newCompaction, rangeCacheBytes, segmentKeys);
   }
 
   public KvStateConfig withRangeCache(long bytes, int keysPerSegment) {
+    return with(backgroundCompaction, compaction, bytes, keysPerSegment);
+  }
+
+  private KvStateConfig with(
+      boolean background, CompactionConfig steps, long rangeBytes, int keys) {
     return new KvStateConfig(
-        backgroundCompaction,
-        compaction,
-        memtableBytes,
-        blockCacheBytes,
-        valueCacheBytes,
-        bytes,
-        keysPerSegment);
+        background, steps, memtableBytes, blockCacheBytes, rangeBytes, keys, memory, openFilesMax);
   }
 
   RocksSettings storeSettings() {
-    return new RocksSettings(memtableBytes, blockCacheBytes, Tables.LOG);
+    return new RocksSettings(memtableBytes, blockCacheBytes, Tables.LOG, openFilesMax);
   }
 }

@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.proto.Member;
@@ -66,9 +67,6 @@ import org.jspecify.annotations.Nullable;
  * store has failed and the node must stop.
  */
 public final class KvStateMachine implements DurableStateMachine<KvResult>, AutoCloseable {
-  /** The fraction of the heap that the responses to a batch of commands may use by default. */
-  private static final int RESPONSE_HEAP_FRACTION = 8;
-
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final Compactor compactor;
@@ -86,7 +84,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private RangeCache rangeCache;
 
   private final ApplyListeners listeners = new ApplyListeners();
-  private final RecentEvents recentEvents = new RecentEvents();
+  private final RecentEvents recentEvents;
 
   /** The alarms of the published state. Written by the apply thread. */
   private volatile Alarms alarms = Alarms.NONE;
@@ -94,13 +92,14 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Written by the apply thread. */
   private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
 
-  private volatile Supplier<ResultMemory> responseMemory =
-      () -> ResultMemory.of(Runtime.getRuntime().maxMemory() / RESPONSE_HEAP_FRACTION);
+  private volatile Supplier<ResultMemory> responseMemory;
 
   private KvStateMachine(OrderedStore store, StatePublisher publisher, KvStateConfig config) {
     this.store = store;
     this.publisher = publisher;
     this.config = config;
+    this.recentEvents = new RecentEvents(config.memory().bytes(Part.RECENT_EVENTS));
+    this.responseMemory = () -> ResultMemory.of(config.memory().bytes(Part.RESPONSES));
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored();
@@ -145,7 +144,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       alarms = AlarmTable.all(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
-      versionCache = new VersionCache(config.valueCacheBytes());
+      versionCache = new VersionCache(config.memory());
       recentEvents.restartAfter(state.revision());
       publish(snapshot, state, AuthTable.load(snapshot));
     } catch (RuntimeException e) {
@@ -379,8 +378,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Applies commands to the published state until the batch is full, and writes the changes to the store. */
   private CommandBatch applyBatch(
       PublishedState now, List<Entry> commands, EntryId through, ResultMemory memory) {
+    long bytesMax = config.memory().bytes(Part.APPLY_BATCH);
     CommandBatch batch =
-        new CommandBatch(new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory);
+        new CommandBatch(
+            new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory, bytesMax);
     int applied = 0;
     while (applied < commands.size() && !batch.isFull()) {
       batch.apply(commands.get(applied++));
@@ -391,7 +392,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       store.write(writes);
     } catch (StorageException.Retryable e) {
       // The cache already contains the versions of this batch.
-      versionCache = new VersionCache(config.valueCacheBytes());
+      versionCache = new VersionCache(config.memory());
       throw e;
     }
     Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);

@@ -41,8 +41,8 @@ final class PreviousVersions implements AutoCloseable {
 
   private static final int READERS_MAX = 8;
 
-  /** Each reader may hold a value of the maximum size, so a small heap allows fewer of them. */
-  private static final long HEAP_BYTES_PER_READER = 48 << 20;
+  /** Each reader may hold a large value, so a small queue of the hub allows fewer of them. */
+  private static final long QUEUE_BYTES_PER_READER = 1 << 20;
 
   private final EventSource source;
   private final ThreadPoolExecutor readers;
@@ -53,13 +53,13 @@ final class PreviousVersions implements AutoCloseable {
   /** The versions that have been read ahead. The readers add to it only while the hub waits for them. */
   private final Map<HistoryPosition, KeyValue> ready = new ConcurrentHashMap<>();
 
-  PreviousVersions(EventSource source) {
-    this(source, new DefaultThreadFactory("watch-read", true));
+  PreviousVersions(EventSource source, long queueBytes) {
+    this(source, queueBytes, new DefaultThreadFactory("watch-read", true));
   }
 
-  PreviousVersions(EventSource source, ThreadFactory threads) {
+  PreviousVersions(EventSource source, long queueBytes, ThreadFactory threads) {
     this.source = source;
-    long affordable = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_READER;
+    long affordable = queueBytes / QUEUE_BYTES_PER_READER;
     int count = (int) Math.max(1, Math.min(READERS_MAX, affordable));
     this.readers =
         new ThreadPoolExecutor(

@@ -1,5 +1,7 @@
 package io.balsa.kv.watch;
 
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
 import java.time.Duration;
 
 /**
@@ -25,8 +27,7 @@ public record WatchConfig(
   private static final long KIB = 1024;
   private static final long MIB = 1024 * KIB;
 
-  public static final WatchConfig DEFAULT =
-      new WatchConfig(2000, MIB, 2 * MIB, MIB, 32 * MIB, Duration.ofMinutes(10));
+  public static final WatchConfig DEFAULT = of(MemoryPlan.DEFAULT);
 
   public WatchConfig {
     positive(historyRevisionsMax, "historyRevisionsMax");
@@ -35,6 +36,11 @@ public record WatchConfig(
     positive(streamBufferBytesMax, "streamBufferBytesMax");
     positive(liveQueueBytesMax, "liveQueueBytesMax");
     positive(progressInterval.toNanos(), "progressInterval");
+  }
+
+  public static WatchConfig of(MemoryPlan memory) {
+    return new WatchConfig(
+        2000, MIB, 2 * MIB, MIB, memory.bytes(Part.WATCH_QUEUE), Duration.ofMinutes(10));
   }
 
   private static void positive(long value, String name) {

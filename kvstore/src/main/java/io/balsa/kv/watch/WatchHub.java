@@ -67,7 +67,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.config = config;
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax());
-    this.previousVersions = new PreviousVersions(source);
+    this.previousVersions = new PreviousVersions(source, config.liveQueueBytesMax());
     this.core = new WatchDispatcher(source, previousVersions, config, headers);
     this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
     this.thread = new Thread(this::run, "watch-hub");

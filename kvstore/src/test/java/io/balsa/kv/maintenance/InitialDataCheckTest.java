@@ -41,7 +41,7 @@ final class InitialDataCheckTest {
   private static void changeLastByte(ServerConfig config, byte[] key) {
     KvStateConfig state = config.state();
     RocksSettings settings =
-        new RocksSettings(state.memtableBytes(), state.blockCacheBytes(), Tables.LOG);
+        new RocksSettings(state.memtableBytes(), state.blockCacheBytes(), Tables.LOG, -1);
     try (RocksStore store = RocksStore.open(config.dataDir().resolve("state"), settings)) {
       byte[] row;
       try (StoreSnapshot snapshot = store.snapshot()) {

@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.model.MemoryPlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +15,10 @@ import org.junit.jupiter.api.Test;
 /** The settings of the JVM that {@code bin/balsa} chooses for the limits of a container. */
 final class LauncherLimitsTest {
   private static final Path SCRIPT = Path.of("src/main/dist/bin/balsa");
+
+  /** The anonymous memory of the JVM itself: classes, compiled code and stacks. */
+  private static final long JVM_BYTES = 64 << 20;
+
   private static final Pattern FUNCTIONS =
       Pattern.compile(
           "^(fail|heap_within|jit_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
@@ -33,6 +38,16 @@ final class LauncherLimitsTest {
         .containsExactly(
             "512m",
             "balsa: the container's memory limit of 64 MiB is too small: balsa needs 128 MiB");
+  }
+
+  /** The script chooses only the heap; the plan derives everything else from it. */
+  @Test
+  void memoryPlanFitsIntoTheContainer() throws IOException {
+    for (long limit : new long[] {128, 192, 256, 512, 1024, 1408, 2048}) {
+      long heap = Long.parseLong(outputs("heap_within " + mib(limit))[0].replace("m", "")) << 20;
+      MemoryPlan plan = new MemoryPlan(heap, MemoryPlan.DEFAULT.commandBytes());
+      assertThat(heap + plan.offHeapBytes() + JVM_BYTES).isLessThanOrEqualTo(limit << 20);
+    }
   }
 
   @Test

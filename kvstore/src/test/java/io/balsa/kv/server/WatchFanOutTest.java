@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.ResponseHeader;
@@ -88,7 +89,9 @@ final class WatchFanOutTest {
             SETTINGS,
             List.of(ServerInterceptors.intercept(service.definition(), sends)),
             new HttpRoutes(),
-            ClientLimits.ofHeap(
+            ClientLimits.of(
+                MemoryPlan.DEFAULT,
+                1000,
                 ClientMemory.UNLIMITED,
                 new ListPacer(1 << 20, System::nanoTime),
                 SETTINGS.messageBytesMax()));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.model.KvError;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.MvccWriter;
@@ -24,7 +25,7 @@ final class RefusedCommandTest {
   void rollBackRevertsOnlyTheCurrentCommand() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(1 << 20));
+      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(MemoryPlan.DEFAULT));
       new MvccWriter(rows, 1, -1, 1 << 20).put(bytes("a"), bytes("kept"), 0);
       rows.commit(new CRC32C());
 
@@ -44,7 +45,7 @@ final class RefusedCommandTest {
   void ignoreValueNeedsAnExistingKey() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(1 << 20));
+      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(MemoryPlan.DEFAULT));
       MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20);
       assertThatThrownBy(
               () ->

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 final class PreviousVersionsTest {
   private final FakeHistory history = new FakeHistory();
-  private PreviousVersions versions = new PreviousVersions(history);
+  private PreviousVersions versions = new PreviousVersions(history, 8 << 20);
 
   @AfterEach
   void close() {
@@ -66,6 +66,7 @@ final class PreviousVersionsTest {
     versions =
         new PreviousVersions(
             history,
+            8 << 20,
             task -> {
               throw new OutOfMemoryError("unable to create native thread");
             });

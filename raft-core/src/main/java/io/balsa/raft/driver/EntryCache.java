@@ -1,11 +1,11 @@
 package io.balsa.raft.driver;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Caches the tail of one group's log, so that replication and apply rarely read the disk. Thread-safe. */
@@ -162,7 +162,8 @@ final class EntryCache {
   }
 
   private void evict() {
-    while (bytes > REPLICATED_BYTES_MAX && firstIndex <= Math.min(persistedIndex, replicatedIndex)) {
+    while (bytes > REPLICATED_BYTES_MAX
+        && firstIndex <= Math.min(persistedIndex, replicatedIndex)) {
       remove(firstIndex);
       firstIndex++;
     }

@@ -1,7 +1,7 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message;
+import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.message.Message.ProposeRequest;
@@ -153,7 +153,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   // ---- Inputs
 
   void propose(Bytes command, ProposalListener<R> listener, long now) {
-    if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX || context.host().memory().isLogBacklogFull()) {
+    if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX
+        || context.host().memory().isLogBacklogFull()) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
     }

@@ -88,7 +88,8 @@ public final class HostDriver implements AutoCloseable {
             newStartId(), config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
     HostPeers peers = new HostPeers(self, peerSender);
     HostMemory memory = new HostMemory(config);
-    this.eventHandler = new HostEventHandler(clock, memory, peerSender, peers, failureDetector, this::fail);
+    this.eventHandler =
+        new HostEventHandler(clock, memory, peerSender, peers, failureDetector, this::fail);
     this.eventLoop =
         new EventLoop(
             config.inboxBytesMax(), this::stopReason, clock, eventHandler, peerSender::execute);

@@ -1,7 +1,5 @@
 package io.balsa.raft.driver;
 
-import java.util.concurrent.locks.LockSupport;
-import io.balsa.raft.spi.Snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.Outcome;
@@ -19,6 +17,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -28,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -50,11 +50,11 @@ final class HostMemoryTest {
           .quiesceAfter(Duration.ZERO)
           .build();
 
-  private RaftHost host;
+  private final List<RaftHost> hosts = new ArrayList<>();
 
   @AfterEach
   void closeHost() {
-    host.close();
+    hosts.forEach(RaftHost::close);
   }
 
   @Test
@@ -85,8 +85,8 @@ final class HostMemoryTest {
         var outcome = group.propose(Bytes.wrap(new byte[COMMAND_BYTES]));
         outcomes.add(outcome);
         while (!outcome.isDone() && group.status().lastIndex() == before && !Thread.interrupted()) {
- LockSupport.parkNanos(100_000);
-}
+          LockSupport.parkNanos(100_000);
+        }
       }
     } finally {
       log.resume();
@@ -102,13 +102,14 @@ final class HostMemoryTest {
   }
 
   private List<RaftNode<Long>> openGroups(LogStore log) {
-    host =
+    RaftHost host =
         RaftHost.builder(SELF)
             .transport(new MemoryNetwork().transport(SELF))
             .logStore(log)
             .snapshotStore(new MemorySnapshotStore())
             .config(CONFIG)
             .start();
+    hosts.add(host);
     List<RaftNode<Long>> groups =
         IntStream.range(0, GROUPS)
             .mapToObj(group -> host.openGroup(GroupId.of(group), new Count(), List.of(SELF)))

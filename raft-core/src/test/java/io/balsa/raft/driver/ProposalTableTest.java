@@ -126,7 +126,8 @@ final class ProposalTableTest {
     accept(first, 1, new EntryId(3, 1));
     table.expire(0);
     accept(second, 1, new EntryId(3, 2));
-    accept(third, 1, new EntryId(3, 1)); // No leader would say so; it shows that the result is gone.
+    accept(
+        third, 1, new EntryId(3, 1)); // No leader would say so; it shows that the result is gone.
     assertOutcome(second, "committed 2@t3 result-2@t3");
     assertOutcome(third, "unknown");
   }

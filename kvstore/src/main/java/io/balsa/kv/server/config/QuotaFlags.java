@@ -27,7 +27,11 @@ final class QuotaFlags {
   /** @throws UsageException if a flag has an invalid value */
   static QuotaSettings parse(Flags flags) {
     Map<ByteString, Long> quotas = new HashMap<>();
-    limits(flags, QUOTAS, "PREFIX=SIZE, as in /registry/events/=500MiB", QuotaFlags::bytes)
+    limits(
+            flags,
+            QUOTAS,
+            "PREFIX=SIZE, as in /registry/events/=500MiB",
+            size -> bytes(QUOTAS, size))
         .forEach((prefix, bytes) -> quotas.put(ByteString.copyFromUtf8(prefix), bytes));
     return new QuotaSettings(
         limits(flags, RATES, "NAME=CALLS, as in backup=100", QuotaFlags::rate),
@@ -43,7 +47,7 @@ final class QuotaFlags {
     if (text.equals("unlimited")) {
       return QuotaSettings.UNLIMITED;
     }
-    if (!SIZE.matcher(text).matches() || bytes(text) < LIST_BYTES_MIN) {
+    if (!SIZE.matcher(text).matches() || bytes(LISTS, text) < LIST_BYTES_MIN) {
       throw new UsageException(
           "--"
               + LISTS
@@ -51,7 +55,7 @@ final class QuotaFlags {
               + text
               + "' must be a size of at least 1MiB, as in 200MiB, or unlimited to disable pacing");
     }
-    return bytes(text);
+    return bytes(LISTS, text);
   }
 
   private static Map<String, Long> limits(
@@ -93,12 +97,12 @@ final class QuotaFlags {
     return Long.parseLong(text);
   }
 
-  private static long bytes(String text) {
+  static long bytes(String flag, String text) {
     Matcher size = SIZE.matcher(text);
     if (!size.matches()) {
       throw new UsageException(
           "--"
-              + QUOTAS
+              + flag
               + ": '"
               + text
               + "' must be a positive whole number of bytes, or of KiB, MiB or GiB, as in 500MiB");

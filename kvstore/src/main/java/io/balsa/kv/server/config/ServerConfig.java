@@ -9,6 +9,8 @@ import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
 import io.balsa.kv.request.RequestRouter;
@@ -52,6 +54,8 @@ public record ServerConfig(
     InitialCluster initialCluster,
     boolean joinsExisting,
     boolean forceNewCluster,
+    MemoryPlan memory,
+    DescriptorPlan descriptors,
     RaftConfig raft,
     ClientPort.Settings clientPort,
     HttpEndpoint.Settings http,
@@ -100,6 +104,11 @@ public record ServerConfig(
   private static final int LEARNERS_MAX = 1000;
   private static final int RETENTION_HOURS_MAX = 1_000_000;
   private static final int REQUEST_BYTES_MAX = 512 << 20;
+  private static final String MEMORY = "balsa-memory";
+
+  /** The chunks in memory while a member receives a snapshot, or sends two. */
+  private static final int SNAPSHOT_CHUNKS = 8;
+
   private static final Duration NEVER = Duration.ofNanos(Long.MAX_VALUE);
 
   /** The maximum difference in size between an encoded command and the client request that it contains. */
@@ -124,6 +133,7 @@ public record ServerConfig(
     requireCertificate("peer-", urls.listenPeer(), peerTls);
     int requestBytesMax = (int) number(flags, "max-request-bytes", 1, REQUEST_BYTES_MAX);
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
+    MemoryPlan memory = new MemoryPlan(heapBytes(flags), requestBytesMax + COMMAND_ENVELOPE_BYTES);
     return new ServerConfig(
         name,
         dataDir,
@@ -133,7 +143,9 @@ public record ServerConfig(
         initialCluster(flags, name, urls, DataDirectory.hasIdentity(dataDir)),
         joinsExisting(flags),
         flags.isOn("force-new-cluster"),
-        raft(flags, requestBytesMax),
+        memory,
+        DescriptorPlan.ofProcess(),
+        raft(flags, memory),
         clientPort,
         http(flags, clientPort.messageBytesMax(), urls),
         (int) number(flags, "max-txn-ops", 1, 1 << 20),
@@ -219,13 +231,10 @@ public record ServerConfig(
   }
 
   public KvStateConfig state() {
-    KvStateConfig defaults = KvStateConfig.DEFAULT;
-    return new KvStateConfig(
-        true,
-        new CompactionConfig(
-            compactionBatch, CompactionConfig.DEFAULT.removalRows(), compactionPause),
-        defaults.memtableBytes(),
-        defaults.blockCacheBytes());
+    return KvStateConfig.of(memory, descriptors.stateFiles())
+        .withCompaction(
+            new CompactionConfig(
+                compactionBatch, CompactionConfig.DEFAULT.removalRows(), compactionPause));
   }
 
   public RequestRouter.Limits requestLimits() {
@@ -237,7 +246,7 @@ public record ServerConfig(
   }
 
   public WatchConfig watch() {
-    return WatchConfig.DEFAULT
+    return WatchConfig.of(memory)
         .withMaxRequestBytes(clientPort.requestBytesMax())
         .withProgressInterval(watchProgressInterval);
   }
@@ -328,12 +337,25 @@ public record ServerConfig(
     };
   }
 
-  private static RaftConfig raft(Flags flags, int requestBytesMax) {
+  private static long heapBytes(Flags flags) {
+    long jvm = MemoryPlan.jvmHeapBytes();
+    long bytes = flags.given(MEMORY).map(size -> QuotaFlags.bytes(MEMORY, size)).orElse(jvm);
+    // The JVM reports a little less than -Xmx, because its collector keeps some space empty.
+    if (bytes - bytes / 8 > jvm) {
+      throw new UsageException(
+          "--%s is %d MiB, but the JVM's heap has only %d MiB: reduce it, or increase the heap"
+              .formatted(MEMORY, bytes >> 20, jvm >> 20));
+    }
+    return Math.min(bytes, jvm);
+  }
+
+  private static RaftConfig raft(Flags flags, MemoryPlan memory) {
     Duration election =
         Duration.ofMillis(number(flags, "election-timeout", 1, ELECTION_MILLIS_MAX));
     Duration request = Duration.ofSeconds(5).plus(election.multipliedBy(2));
-    int commandBytesMax = requestBytesMax + COMMAND_ENVELOPE_BYTES;
-    long bytesMax = Math.max(RaftConfig.DEFAULT.inboxBytesMax(), 4L * commandBytesMax);
+    // Two followers may be catching up with different entries.
+    long inflightBytes =
+        Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
     long snapshotRate = number(flags, "balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       return RaftConfig.builder()
@@ -342,10 +364,13 @@ public record ServerConfig(
           .electionTimeout(election)
           .proposalTimeout(request)
           .readTimeout(request)
-          .commandBytesMax(commandBytesMax)
-          .uncommittedBytesMax(bytesMax)
-          .inboxBytesMax(bytesMax)
-          .entryCacheBytesMax(bytesMax)
+          .commandBytesMax(memory.commandBytes())
+          .uncommittedBytesMax(memory.bytes(Part.LOG_ENTRIES))
+          .inboxBytesMax(memory.bytes(Part.RAFT_INBOX))
+          .entryCacheBytesMax(memory.bytes(Part.LOG_ENTRIES))
+          .inflightBytesMax(inflightBytes)
+          .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
+          .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
           .snapshotEveryEntries(number(flags, "snapshot-count", 1, Long.MAX_VALUE))
           .keepEntries(number(flags, "snapshot-catchup-entries", 0, Long.MAX_VALUE))
           .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)

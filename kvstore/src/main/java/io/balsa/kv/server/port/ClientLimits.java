@@ -1,5 +1,7 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ListPacer;
 import java.time.Duration;
@@ -18,31 +20,35 @@ public record ClientLimits(
     ListPacer pacer,
     int messageBytesMax,
     ConnectionLimit connections,
+    ConnectionLimit monitoringConnections,
     int callsMax,
     int cancellationsMax,
     Duration progressInterval) {
   /** The approximate heap size of an open connection. */
-  private static final int CONNECTION_BYTES = 32 << 10;
+  private static final int CONNECTION_BYTES = 8 << 10;
 
   /** The approximate heap size of an open call. */
-  private static final int CALL_BYTES = 16 << 10;
+  private static final int CALL_BYTES = 4 << 10;
 
   private static final int CANCELLATIONS_MAX = 20_000;
 
-  private static final int MONITORING_CONNECTIONS_MAX = 1000;
+  /** The fraction of all connections that is reserved for the monitoring ports. */
+  private static final int MONITORING_FRACTION = 8;
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
-  /** Returns the limits for the maximum heap size of this JVM. */
-  public static ClientLimits ofHeap(ClientMemory memory, ListPacer pacer, int messageBytesMax) {
-    long heap = Runtime.getRuntime().maxMemory();
+  /** @param descriptors the number of file descriptors for the connections to all ports together */
+  public static ClientLimits of(
+      MemoryPlan plan, int descriptors, ClientMemory memory, ListPacer pacer, int messageBytesMax) {
+    int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, descriptors);
+    int monitoring = connections / MONITORING_FRACTION;
     return new ClientLimits(
         memory,
         pacer,
         messageBytesMax,
-        new ConnectionLimit(
-            (int) Math.min(heap / CONNECTION_BYTES, Integer.MAX_VALUE), memory.rejections()),
-        (int) Math.min(heap / CALL_BYTES, Integer.MAX_VALUE),
+        new ConnectionLimit(connections - monitoring, memory.rejections()),
+        new ConnectionLimit(monitoring, memory.rejections()),
+        (int) Math.min(plan.bytes(Part.CALLS) / CALL_BYTES, Integer.MAX_VALUE),
         CANCELLATIONS_MAX,
         PROGRESS_INTERVAL);
   }
@@ -53,7 +59,8 @@ public record ClientLimits(
         memory,
         pacer,
         messageBytesMax,
-        new ConnectionLimit(MONITORING_CONNECTIONS_MAX, memory.rejections()),
+        monitoringConnections,
+        monitoringConnections,
         callsMax,
         cancellationsMax,
         progressInterval);

@@ -23,6 +23,10 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     this.rejections = rejections;
   }
 
+  public int connectionsMax() {
+    return connectionsMax;
+  }
+
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     Channel connection = (Channel) message;

@@ -19,9 +19,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe: the apply thread adds events before it publishes them.
  */
 public final class RecentEvents {
-  /** With the default heap, this is enough for about two million updates. */
-  private static final int HEAP_FRACTION = 32;
-
   private final long bytesMax;
 
   /** The full chunks by the position of their last link. */
@@ -35,11 +32,7 @@ public final class RecentEvents {
   /** The chunks contain all events after this position that cause a removal. */
   private HistoryPosition completeAfter = HistoryPosition.NONE;
 
-  public RecentEvents() {
-    this(Runtime.getRuntime().maxMemory() / HEAP_FRACTION);
-  }
-
-  RecentEvents(long bytesMax) {
+  public RecentEvents(long bytesMax) {
     this.bytesMax = bytesMax;
   }
 

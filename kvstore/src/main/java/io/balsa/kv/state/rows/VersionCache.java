@@ -1,6 +1,8 @@
 package io.balsa.kv.state.rows;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -28,18 +30,14 @@ public final class VersionCache {
   private static final int SLOTS_MIN = VersionShard.SLOTS_MIN << SHARD_BITS;
   private static final int SLOTS_MAX = 1 << 24;
 
-  /** The heap per slot. A slot with a key of 50 bytes takes a sixteenth of this. */
-  private static final int HEAP_BYTES_PER_SLOT = 1800;
+  /** The size of a slot with a key of 50 bytes. */
+  private static final int SLOT_BYTES = 112;
 
   private final VersionShard[] shards = new VersionShard[1 << SHARD_BITS];
 
-  /**
-   * Creates a cache that grows to about a sixteenth of the heap: 262,144 keys with 512 MB.
-   *
-   * @param valueBytesMax the off-heap memory for values
-   */
-  public VersionCache(long valueBytesMax) {
-    this(slotsFor(Runtime.getRuntime().maxMemory()), valueBytesMax);
+  /** Creates a cache that grows to its part of the plan: 262,144 keys with the default heap. */
+  public VersionCache(MemoryPlan memory) {
+    this(slotsFor(memory.bytes(Part.VERSION_CACHE)), memory.valueCacheBytes());
   }
 
   VersionCache(int slotsMax, long valueBytesMax) {
@@ -47,8 +45,8 @@ public final class VersionCache {
         shards, shard -> new VersionShard(slotsMax >> SHARD_BITS, valueBytesMax >> SHARD_BITS));
   }
 
-  static int slotsFor(long heapBytes) {
-    long slots = Long.highestOneBit(heapBytes / HEAP_BYTES_PER_SLOT);
+  static int slotsFor(long bytes) {
+    long slots = Long.highestOneBit(bytes / SLOT_BYTES);
     return (int) Math.max(SLOTS_MIN, Math.min(SLOTS_MAX, slots));
   }
 

@@ -113,6 +113,7 @@ final class RocksDatabase {
             .setCreateIfMissing(create)
             .setCreateMissingColumnFamilies(create)
             .setAtomicFlush(true)
+            .setMaxOpenFiles(settings.openFilesMax())
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
             .setKeepLogFileNum(2);
     this.generalOptions = ColumnOptions.general(settings.memtableBytes(), cache, filter);

@@ -144,7 +144,7 @@ final class SnapshotArchiveTest {
   /** Saves several hundred kilobytes of incompressible data, which takes several blocks. */
   private byte[] save(Path file) throws IOException {
     Random random = new Random(1);
-    RocksSettings settings = new RocksSettings(1 << 20, 1 << 20, (byte) 'L');
+    RocksSettings settings = new RocksSettings(1 << 20, 1 << 20, (byte) 'L', -1);
     try (RocksStore store = RocksStore.open(dir.resolve("store"), settings)) {
       for (int i = 0; i < 20; i++) {
         StoreWrites writes = new StoreWrites();

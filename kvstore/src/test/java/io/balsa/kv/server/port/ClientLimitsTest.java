@@ -60,6 +60,7 @@ final class ClientLimitsTest {
           new ListPacer(1 << 20, System::nanoTime),
           3 * MIB,
           new ConnectionLimit(3, rejections),
+          new ConnectionLimit(3, rejections),
           4,
           CANCELLATIONS_MAX,
           Duration.ofMillis(50));

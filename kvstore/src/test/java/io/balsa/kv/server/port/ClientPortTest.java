@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.KVGrpc;
@@ -48,8 +49,10 @@ final class ClientPortTest {
           1024, 100, Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
 
   private static final ClientLimits LIMITS =
-      ClientLimits.ofHeap(
-          ClientMemory.ofHeap(),
+      ClientLimits.of(
+          MemoryPlan.DEFAULT,
+          1000,
+          ClientMemory.of(MemoryPlan.DEFAULT),
           new ListPacer(1 << 20, System::nanoTime),
           SETTINGS.messageBytesMax());
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.http.HttpRoutes;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.MaintenanceGrpc;
@@ -68,7 +69,7 @@ final class PacedResponseTest {
             new ClientPort.Settings(MIB, 100, never, never, never),
             List.of(new Kv().bindService(), new Backup().bindService()),
             new HttpRoutes(),
-            ClientLimits.ofHeap(ClientMemory.UNLIMITED, pacer, MIB));
+            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, pacer, MIB));
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Cached versions are correct, and most recently used keys are cached. */
 class VersionCacheTest {
-  private final VersionCache cache = new VersionCache(VersionCache.slotsFor(500 << 20), 0);
+  private final VersionCache cache = new VersionCache(VersionCache.slotsFor(30 << 20), 0);
 
   private static byte[] row(int number) {
     byte[] key = ByteBuffer.allocate(4 + number % 7).putInt(number).array();
@@ -49,7 +49,7 @@ class VersionCacheTest {
 
   @Test
   void smallHeapHasSmallCache() {
-    VersionCache small = new VersionCache(VersionCache.slotsFor(32 << 20), 0);
+    VersionCache small = new VersionCache(VersionCache.slotsFor(2 << 20), 0);
     int keys = 300_000;
     for (int i = 0; i < keys; i++) {
       small.put(row(i), version(i + 2, i));

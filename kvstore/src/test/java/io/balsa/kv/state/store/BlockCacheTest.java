@@ -16,7 +16,7 @@ final class BlockCacheTest {
   @ValueSource(chars = {'K', 'L'})
   void blocksOfReplacedFilesLeaveTheCache(char table, @TempDir Path dir) {
     try (RocksStore store =
-        RocksStore.open(dir, new RocksSettings(16 << 20, 64 << 20, (byte) 'L'))) {
+        RocksStore.open(dir, new RocksSettings(16 << 20, 64 << 20, (byte) 'L', -1))) {
       for (int round = 0; round < 4; round++) {
         StoreWrites writes = new StoreWrites();
         for (int row = 0; row < ROWS; row++) {

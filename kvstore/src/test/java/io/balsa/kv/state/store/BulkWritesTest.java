@@ -21,7 +21,8 @@ final class BulkWritesTest {
     TreeMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
     Random random = new Random(1);
     BulkWrites writes = new BulkWrites(1 << 10);
-    try (RocksStore store = RocksStore.open(dir, new RocksSettings(1 << 16, 1 << 20, (byte) 'L'))) {
+    try (RocksStore store =
+        RocksStore.open(dir, new RocksSettings(1 << 16, 1 << 20, (byte) 'L', -1))) {
       for (int batch = 0; batch < 4; batch++) {
         writes.clear();
         for (int i = 0; i < 5_000; i++) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class FullDiskTest {
   private static final Path FULL = Path.of("/dev/full");
-  private static final RocksSettings SETTINGS = new RocksSettings(1 << 16, 1 << 20, (byte) 'L');
+  private static final RocksSettings SETTINGS = new RocksSettings(1 << 16, 1 << 20, (byte) 'L', -1);
 
   @TempDir Path dir;
 

@@ -22,7 +22,7 @@ import org.rocksdb.RocksDB;
 
 /** Recovery of a store directory after crashes and failures. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}. */
 final class StoreDirectoryTest {
-  private static final RocksSettings SETTINGS = new RocksSettings(1 << 16, 1 << 20, (byte) 'L');
+  private static final RocksSettings SETTINGS = new RocksSettings(1 << 16, 1 << 20, (byte) 'L', -1);
 
   @TempDir Path dir;
 

@@ -17,7 +17,7 @@ final class StoreSizeTest {
   @ValueSource(ints = {5_000, 50_000, 700_000})
   void unflushedRowsCountWithLittleOverhead(int valueBytes, @TempDir Path dir) {
     try (RocksStore store =
-        RocksStore.open(dir, new RocksSettings(16 << 20, 64 << 20, (byte) 'L'))) {
+        RocksStore.open(dir, new RocksSettings(16 << 20, 64 << 20, (byte) 'L', -1))) {
       Random random = new Random(1);
       for (int row = 0; row < TOTAL_BYTES / valueBytes; row++) {
         byte[] value = new byte[valueBytes];

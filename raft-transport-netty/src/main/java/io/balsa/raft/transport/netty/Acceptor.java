@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Acceptor {
   private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
-  private static final int HANDSHAKES_MAX = 256;
+  static final int HANDSHAKES_MAX = 256;
 
   /** Queries have their own limit, because they can take much longer than a handshake and must not delay the peers. */
   static final int QUERIES_MAX = 64;

@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  * connections are reopened.
  */
 public final class NettyTransport implements Transport {
+  /** The maximum number of inbound connections that don't belong to a known peer. Further ones are closed. */
+  public static final int STRANGERS_MAX = Acceptor.HANDSHAKES_MAX + Acceptor.QUERIES_MAX;
+
   private static final Logger log = LoggerFactory.getLogger(NettyTransport.class);
   private static final long CLOSE_SECONDS_MAX = 5;
 

@@ -1,0 +1,144 @@
+package io.balsa.kv.model;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
+/**
+ * Divides a member's memory among all its caches, queues and clients (decision 37). All sizes are bytes. Immutable.
+ *
+ * @param heapBytes the heap that the member may use; the caches outside the heap grow with it
+ * @param commandBytes the size of the largest command
+ */
+public record MemoryPlan(long heapBytes, int commandBytes) {
+  private static final long MIB = 1 << 20;
+
+  /** The live objects of an idle member. */
+  private static final long IDLE_BYTES = 10 * MIB;
+
+  /** With less to share, a member couldn't serve a few dozen clients. */
+  private static final long SHARED_BYTES_MIN = 4 * MIB;
+
+  /** The plan of a member with the default heap and the default limit for requests. */
+  public static final MemoryPlan DEFAULT = new MemoryPlan(512 * MIB, 1600 << 10);
+
+  /** A user of the heap. It gets room for some commands of the largest size, and a percentage of the remaining heap. */
+  public enum Part {
+    RESPONSES(1, 18),
+    REQUESTS(2, 8),
+    WATCHES(0, 6),
+    LEASES(0, 14),
+    CONNECTIONS(0, 8),
+    CALLS(0, 9),
+    RAFT_INBOX(1, 2),
+    /** Raft's entry cache, which includes the entries that wait for the disk. */
+    LOG_ENTRIES(1, 6),
+    /** The appends in flight and other messages to peers. The queues of all peers mostly hold the same entries. */
+    SEND_QUEUES(1, 4),
+    APPLY_BATCH(1, 1),
+    WATCH_QUEUE(0, 2),
+    RANGE_CACHE(0, 12),
+    VERSION_CACHE(0, 6),
+    RECENT_EVENTS(0, 2);
+
+    private final int commands;
+    private final int percent;
+
+    Part(int commands, int percent) {
+      this.commands = commands;
+      this.percent = percent;
+    }
+  }
+
+  /** @throws UsageException if the heap is too small for the largest command */
+  public MemoryPlan {
+    long missing = SHARED_BYTES_MIN - sharedBytes(heapBytes, commandBytes);
+    if (missing > 0) {
+      throw new UsageException(
+          ("a heap of %s is at least %s too small for requests of %s: increase the heap (BALSA_HEAP,"
+                  + " --balsa-memory), or reduce --max-request-bytes")
+              .formatted(mib(heapBytes), mib(missing), mib(commandBytes)));
+    }
+  }
+
+  /** Returns the maximum heap size of this JVM. No other class asks the JVM for it. */
+  public static long jvmHeapBytes() {
+    return Runtime.getRuntime().maxMemory();
+  }
+
+  /** Returns the plan of a tool that has its JVM to itself, and receives no requests. */
+  public static MemoryPlan ofTool() {
+    return new MemoryPlan(jvmHeapBytes(), 0);
+  }
+
+  private static long sharedBytes(long heapBytes, int commandBytes) {
+    long commands = Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
+    return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - commands * commandBytes;
+  }
+
+  private static long snapshotBytes(long heapBytes) {
+    return Math.min(2 * MIB, heapBytes / 32);
+  }
+
+  public long bytes(Part part) {
+    return (long) part.commands * commandBytes
+        + sharedBytes(heapBytes, commandBytes) / 100 * part.percent;
+  }
+
+  /** The heap for the chunks of the snapshots that are being sent or received. */
+  public long snapshotBytes() {
+    return snapshotBytes(heapBytes);
+  }
+
+  /** The heap in use if all parts are full at the same time. */
+  public long heapBytesPlanned() {
+    return IDLE_BYTES + snapshotBytes() + Arrays.stream(Part.values()).mapToLong(this::bytes).sum();
+  }
+
+  /** RocksDB needs twice this size during a flush. Larger memtables would prolong the replay after a crash. */
+  public long memtableBytes() {
+    return Math.min(16 * MIB, heapBytes / 16);
+  }
+
+  public long blockCacheBytes() {
+    return Math.min(128 * MIB, heapBytes / 3);
+  }
+
+  /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */
+  public long valueCacheBytes() {
+    return Math.max(MIB, (heapBytes - 32 * MIB) / 5);
+  }
+
+  /** The memory outside the heap, without the JVM itself. Network buffers hold copies of requests and responses. */
+  public long offHeapBytes() {
+    return 2 * memtableBytes() + blockCacheBytes() + valueCacheBytes() + networkBytes();
+  }
+
+  private long networkBytes() {
+    return bytes(Part.REQUESTS) + bytes(Part.RESPONSES);
+  }
+
+  @Override
+  public String toString() {
+    String parts =
+        Arrays.stream(Part.values())
+            .map(part -> part.name().toLowerCase(Locale.ROOT) + " " + mib(bytes(part)))
+            .collect(Collectors.joining(", "));
+    return ("heap %s (idle member %s, snapshots %s, %s); outside the heap %s (memtables %s,"
+            + " block_cache %s, value_cache %s, network %s)")
+        .formatted(
+            mib(heapBytes),
+            mib(IDLE_BYTES),
+            mib(snapshotBytes()),
+            parts,
+            mib(offHeapBytes()),
+            mib(2 * memtableBytes()),
+            mib(blockCacheBytes()),
+            mib(valueCacheBytes()),
+            mib(networkBytes()));
+  }
+
+  private static String mib(long bytes) {
+    return String.format(Locale.ROOT, "%.1f MiB", (double) bytes / MIB);
+  }
+}

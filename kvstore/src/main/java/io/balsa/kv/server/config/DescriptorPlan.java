@@ -1,0 +1,62 @@
+package io.balsa.kv.server.config;
+
+import io.balsa.kv.model.UsageException;
+import io.balsa.raft.transport.netty.NettyTransport;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Divides the file descriptors of the process, so that clients can't use those that the member needs (decision 37).
+ * Immutable.
+ *
+ * @param limit the maximum number of open files of the process
+ */
+public record DescriptorPlan(int limit) {
+  private static final int LIMIT_MIN = 1024;
+
+  /** The limit of a JVM on macOS, which has no {@code /proc}. */
+  private static final int LIMIT_ASSUMED = 10_240;
+
+  private static final Pattern SOFT_LIMIT = Pattern.compile("Max open files +([0-9]+)");
+
+  /** For the JVM and its libraries, listening sockets, event loops, snapshots and the connections of peers. */
+  private static final int PROCESS_FILES = 192;
+
+  /** The Raft log and the state each get this fraction of the limit. */
+  private static final int STORAGE_FRACTION = 8;
+
+  /** A state never has this many files. */
+  private static final int STATE_FILES_AMPLE = 32_768;
+
+  /** @throws UsageException if the limit is too low */
+  public DescriptorPlan {
+    if (limit < LIMIT_MIN) {
+      throw new UsageException(
+          "the process may open only %d files, but a member needs %d: raise the limit (ulimit -n)"
+              .formatted(limit, LIMIT_MIN));
+    }
+  }
+
+  /** Reads the limit from {@code /proc}, because loading the JVM's management classes would delay the start. */
+  static DescriptorPlan ofProcess() {
+    try {
+      Matcher soft = SOFT_LIMIT.matcher(Files.readString(Path.of("/proc/self/limits")));
+      return new DescriptorPlan(soft.find() ? Integer.parseInt(soft.group(1)) : LIMIT_ASSUMED);
+    } catch (IOException e) {
+      return new DescriptorPlan(LIMIT_ASSUMED);
+    }
+  }
+
+  /** The files that RocksDB may keep open, or -1 for all. Only with -1 does RocksDB check every file at the start. */
+  int stateFiles() {
+    return limit / STORAGE_FRACTION < STATE_FILES_AMPLE ? limit / STORAGE_FRACTION : -1;
+  }
+
+  /** The connections to the client, HTTP and metrics ports together. */
+  public int clientConnections() {
+    return limit - PROCESS_FILES - NettyTransport.STRANGERS_MAX - 2 * (limit / STORAGE_FRACTION);
+  }
+}

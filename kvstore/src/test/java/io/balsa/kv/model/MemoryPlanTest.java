@@ -1,0 +1,50 @@
+package io.balsa.kv.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.kv.model.MemoryPlan.Part;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class MemoryPlanTest {
+  private static final int MIB = 1 << 20;
+  private static final int COMMAND_BYTES = MemoryPlan.DEFAULT.commandBytes();
+
+  @Test
+  void partsFitIntoEveryHeap() {
+    // With -Xmx32m, the JVM reports a heap of 30.9 MiB.
+    for (long heap = 30 * MIB; heap <= 8192L * MIB; heap += MIB) {
+      MemoryPlan plan = new MemoryPlan(heap, COMMAND_BYTES);
+      assertThat(plan.heapBytesPlanned()).isLessThan(heap);
+      assertThat(plan.offHeapBytes()).isLessThan(heap);
+      assertThat(Part.values()).allMatch(part -> plan.bytes(part) > 0);
+    }
+  }
+
+  @Test
+  void largestCommandFitsIntoEveryPartOnItsWay() {
+    List<Part> way =
+        List.of(
+            Part.REQUESTS,
+            Part.RAFT_INBOX,
+            Part.LOG_ENTRIES,
+            Part.SEND_QUEUES,
+            Part.APPLY_BATCH,
+            Part.RESPONSES);
+    for (MemoryPlan plan :
+        List.of(new MemoryPlan(30 * MIB, COMMAND_BYTES), new MemoryPlan(512 * MIB, 64 * MIB))) {
+      assertThat(way).allMatch(part -> plan.bytes(part) > plan.commandBytes());
+      assertThat(plan.heapBytesPlanned()).isLessThan(plan.heapBytes());
+    }
+  }
+
+  @Test
+  void heapThatIsTooSmallForTheLargestRequestIsRefused() {
+    assertThatThrownBy(() -> new MemoryPlan(32 * MIB, 10 * MIB))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(
+            "a heap of 32.0 MiB is at least 53.0 MiB too small for requests of 10.0 MiB")
+        .hasMessageContaining("reduce --max-request-bytes");
+  }
+}
