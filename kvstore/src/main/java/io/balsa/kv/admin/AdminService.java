@@ -111,7 +111,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     read(
         observer,
         (view, access) -> {
-          access.read(bytes(range.key().toByteArray()), bytes(range.end().toByteArray()));
+          access.read(range);
           return KeyFolders.list(request, view).setHeader(header(view.currentRevision())).build();
         });
   }
@@ -151,10 +151,6 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             return response;
           }
         });
-  }
-
-  private static ByteString bytes(byte[] bytes) {
-    return ByteString.copyFrom(bytes);
   }
 
   private ResponseHeader.Builder header(long revision) {

@@ -1,9 +1,10 @@
 package io.balsa.kv.auth;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.election.ProclaimRequest;
@@ -11,7 +12,6 @@ import io.balsa.kv.proto.election.ResignRequest;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.state.auth.Permissions;
-import io.balsa.raft.model.Bytes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,33 +24,55 @@ final class CallPermissions {
    * Where the permission is checked:
    *
    *   OPEN        nowhere: authentication itself and health checks need no token
-   *   OPTIONAL    here, if the call has a token: an invalid token is rejected. Clients ask for the status of
-   *               authentication to find out whether they need a token
-   *   USER        here: any valid token is sufficient
-   *   ROOT        here: the user needs the root role, because the call reads or changes the member itself
-   *   checked(…)  here: the required permission depends on the request
-   *   DEFERRED    later: only the token is checked here. The permission for a command is checked when the command is
-   *               applied, against the users and roles at that log entry. The permission for a read is checked
-   *               against the users and roles in the view that the read uses
+   *   OPTIONAL    for the request, if the call has a token: an invalid token is rejected. Clients ask for the status
+   *               of authentication to find out whether they need a token
+   *   checked(…)  for each request. For calls that change something: once they have, their response must be sent
+   *   read(…)     for the request, and again before each response. The default for calls that return data
+   *   DEFERRED    later: only the token is checked for each request. The permission for a command is checked when the
+   *               command is applied, against the users and roles at that log entry. The permission for a read is
+   *               checked against the users and roles in the view that the read uses
    *   TXN         like DEFERRED, but a transaction without compares and operations needs no token, as in etcd
-   *   PER_WATCH   later, for each watch: one stream can contain permitted and rejected watches
+   *   PER_WATCH   by the watch hub, for each watch: one stream can contain permitted and rejected watches
    */
+
   private static final Map<String, Rule> RULES = new HashMap<>();
+  private static final ByteString QUEUE_START = ByteString.copyFromUtf8("/");
+  private static final ByteString QUEUE_END =
+      ByteString.copyFromUtf8("0"); // The character after "/".
 
   enum Kind {
     OPEN,
     OPTIONAL,
     AUTHENTICATED,
+    READ,
     TXN,
     PER_WATCH
   }
 
   /** @param check throws if the caller lacks the permission for the request */
-  record Rule(Kind kind, BiConsumer<Permissions, Object> check) {}
+  record Rule(Kind kind, BiConsumer<Permissions, Object> check) {
+    boolean needsUser(Object request, AuthInterceptor.Identity identity) {
+      return switch (kind) {
+        case OPTIONAL -> identity.hasToken();
+        case TXN -> identity.hasToken() || !request.equals(TxnRequest.getDefaultInstance());
+        default -> true;
+      };
+    }
+  }
+
+  /** The rule for calls that aren't listed. */
+  static final Rule DENIED =
+      checked(
+          Object.class,
+          (access, request) -> {
+            throw KvError.PERMISSION_DENIED.exception();
+          });
 
   private static final Rule OPEN = new Rule(Kind.OPEN, (access, request) -> {});
-  private static final Rule USER = new Rule(Kind.AUTHENTICATED, (access, request) -> {});
-  private static final Rule DEFERRED = USER;
+  private static final Rule DEFERRED = checked(Object.class, (access, request) -> {});
+  private static final Rule USER_READ = read(Object.class, (access, request) -> {});
+  private static final Rule ROOT_READ =
+      read(Object.class, (access, request) -> access.requireRoot());
   private static final Rule ROOT = checked(Object.class, (access, request) -> access.requireRoot());
   private static final Rule OPTIONAL = new Rule(Kind.OPTIONAL, (access, request) -> {});
   private static final Rule TXN = new Rule(Kind.TXN, (access, request) -> {});
@@ -59,30 +81,18 @@ final class CallPermissions {
   static {
     rule("etcdserverpb.KV", DEFERRED, "Range", "Put", "DeleteRange", "Compact");
     rule("etcdserverpb.KV", TXN, "Txn");
-    rule("etcdserverpb.KV", checked(RangeRequest.class, Permissions::range), "RangeStream");
+    rule("etcdserverpb.KV", read(RangeRequest.class, Permissions::range), "RangeStream");
     rule("etcdserverpb.Watch", PER_WATCH, "Watch");
-    rule(
-        "etcdserverpb.Lease",
-        DEFERRED,
-        "LeaseGrant",
-        "LeaseRevoke",
-        "LeaseTimeToLive",
-        "LeaseLeases");
-    rule("etcdserverpb.Lease", USER, "LeaseKeepAlive");
-    rule("etcdserverpb.Cluster", USER, "MemberList");
+    rule("etcdserverpb.Lease", DEFERRED, "LeaseGrant", "LeaseRevoke", "LeaseKeepAlive");
+    rule("etcdserverpb.Lease", USER_READ, "LeaseTimeToLive", "LeaseLeases");
+
+    rule("etcdserverpb.Cluster", USER_READ, "MemberList");
     rule(
         "etcdserverpb.Cluster", ROOT, "MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote");
-    rule("etcdserverpb.Maintenance", USER, "Status");
-    rule("etcdserverpb.Maintenance", checked(AlarmRequest.class, CallPermissions::alarm), "Alarm");
-    rule(
-        "etcdserverpb.Maintenance",
-        ROOT,
-        "Defragment",
-        "Hash",
-        "HashKV",
-        "Snapshot",
-        "MoveLeader",
-        "Downgrade");
+    rule("etcdserverpb.Maintenance", USER_READ, "Status");
+    rule("etcdserverpb.Maintenance", read(AlarmRequest.class, CallPermissions::alarm), "Alarm");
+    rule("etcdserverpb.Maintenance", ROOT, "Defragment", "MoveLeader", "Downgrade");
+    rule("etcdserverpb.Maintenance", ROOT_READ, "Hash", "HashKV", "Snapshot");
     rule("balsa.kv.Standby", ROOT, "Follow");
     rule("etcdserverpb.Auth", OPEN, "Authenticate");
     rule("etcdserverpb.Auth", OPTIONAL, "AuthStatus");
@@ -104,7 +114,7 @@ final class CallPermissions {
         "RoleDelete",
         "RoleGrantPermission",
         "RoleRevokePermission");
-    rule("balsa.kv.Admin", USER, "ClusterStatus");
+    rule("balsa.kv.Admin", USER_READ, "ClusterStatus");
     rule("balsa.kv.Admin", ROOT, "MoveLeader");
     rule("balsa.kv.Admin", DEFERRED, "ListKeys", "KeyHistory");
     lockAndElection();
@@ -119,7 +129,7 @@ final class CallPermissions {
   private static void lockAndElection() {
     rule(
         "v3lockpb.Lock",
-        checked(LockRequest.class, (access, request) -> writeQueue(access, request.getName())),
+        read(LockRequest.class, (access, request) -> writeQueue(access, request.getName())),
         "Lock");
     rule(
         "v3lockpb.Lock",
@@ -127,7 +137,7 @@ final class CallPermissions {
         "Unlock");
     rule(
         "v3electionpb.Election",
-        checked(CampaignRequest.class, (access, request) -> writeQueue(access, request.getName())),
+        read(CampaignRequest.class, (access, request) -> writeQueue(access, request.getName())),
         "Campaign");
     rule(
         "v3electionpb.Election",
@@ -143,7 +153,7 @@ final class CallPermissions {
         "Resign");
     rule(
         "v3electionpb.Election",
-        checked(LeaderRequest.class, (access, request) -> readQueue(access, request.getName())),
+        read(LeaderRequest.class, (access, request) -> readQueue(access, request.getName())),
         "Leader",
         "Observe");
   }
@@ -157,6 +167,10 @@ final class CallPermissions {
   private static <T> Rule checked(Class<T> type, BiConsumer<Permissions, T> check) {
     return new Rule(
         Kind.AUTHENTICATED, (access, request) -> check.accept(access, type.cast(request)));
+  }
+
+  private static <T> Rule read(Class<T> type, BiConsumer<Permissions, T> check) {
+    return new Rule(Kind.READ, checked(type, check).check());
   }
 
   /** Returns the rule for a full gRPC method name: service/method. */
@@ -173,21 +187,11 @@ final class CallPermissions {
 
   private static void writeQueue(Permissions access, ByteString name) {
     readQueue(access, name);
-    KeyRange keys = keysOf(name);
-    access.write(bytes(keys.key()), bytes(keys.end()));
+    access.write(name.concat(QUEUE_START), name.concat(QUEUE_END));
   }
 
   private static void readQueue(Permissions access, ByteString name) {
-    KeyRange keys = keysOf(name);
-    access.read(bytes(keys.key()), bytes(keys.end()));
-  }
-
-  private static KeyRange keysOf(ByteString name) {
-    return KeyRange.prefix(Bytes.wrap(name.concat(ByteString.copyFromUtf8("/")).toByteArray()));
-  }
-
-  private static ByteString bytes(Bytes bytes) {
-    return ByteString.copyFrom(bytes.toByteArray());
+    access.read(name.concat(QUEUE_START), name.concat(QUEUE_END));
   }
 
   private static void writeKey(Permissions access, ByteString key) {

@@ -156,7 +156,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         memory -> {
           check.put(request);
           return write(
-              KvCommand.newBuilder().setPut(request),
+              CallerContext.command().setPut(request),
               PutResponse.class,
               memory,
               done -> done.toBuilder().setHeader(header(done.getHeader())).build());
@@ -171,7 +171,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         memory -> {
           check.deleteRange(request);
           return write(
-              KvCommand.newBuilder().setDeleteRange(request),
+              CallerContext.command().setDeleteRange(request),
               DeleteRangeResponse.class,
               memory,
               done -> done.toBuilder().setHeader(header(done.getHeader())).build());
@@ -189,7 +189,7 @@ public final class KvService extends KVGrpc.KVImplBase {
           }
           if (!RequestValidator.isReadOnly(request)) {
             return write(
-                KvCommand.newBuilder().setTxn(request),
+                CallerContext.command().setTxn(request),
                 TxnResponse.class,
                 memory,
                 this::withHeader);
@@ -220,7 +220,7 @@ public final class KvService extends KVGrpc.KVImplBase {
         memory -> {
           CompletableFuture<CompactionResponse> compacted =
               write(
-                  KvCommand.newBuilder().setCompaction(request),
+                  CallerContext.command().setCompaction(request),
                   CompactionResponse.class,
                   memory,
                   done -> done.toBuilder().setHeader(header(done.getHeader())).build());

@@ -151,7 +151,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     UnaryReply.send(
         observer,
         router.propose(
-            KvCommand.newBuilder().setLeaseRevoke(request),
+            CallerContext.command().setLeaseRevoke(request),
             result -> {
               LeaseRevokeResponse response = CommandResults.of(result, LeaseRevokeResponse.class);
               return response.toBuilder().setHeader(withMember(response.getHeader())).build();
@@ -289,9 +289,9 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /** The leader sorts leases by remaining TTL. The user must have permission to read every key attached to a lease. */
   private LeaseLeasesResponse list(@Nullable Caller caller, ResultMemory memory) {
-    Permissions access = Permissions.of(auth.get(), caller);
     LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
     List<LeaseRecord> all = leases.all(memory, LISTED_LEASE_BYTES);
+    Permissions access = Permissions.of(auth.get(), caller); // At least as new as the leases.
     for (LeaseRecord lease : lessor.sortByExpiry(all)) {
       if (!access.isRoot()) {
         access.readKeys(leases.keys(lease.id()));

@@ -147,7 +147,7 @@ public final class ConsistencyChecker implements AutoCloseable {
             .build();
     var unused =
         router
-            .propose(KvCommand.newBuilder().setAlarm(raise))
+            .propose(KvCommand.newBuilder().setAutoAlarm(raise))
             .exceptionally(
                 failure -> {
                   isAlarmRaised = false;

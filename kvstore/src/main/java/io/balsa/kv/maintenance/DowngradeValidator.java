@@ -6,6 +6,7 @@ import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
@@ -33,10 +34,11 @@ final class DowngradeValidator {
   }
 
   CompletableFuture<Void> handle(DowngradeRequest request) {
+    KvCommand.Builder command = CallerContext.command();
     return switch (request.getAction()) {
       case VALIDATE -> validate(request.getVersion()).thenAccept(target -> {});
-      case ENABLE -> validate(request.getVersion()).thenCompose(this::enable);
-      case CANCEL -> router.readBarrier().thenCompose(passed -> cancel());
+      case ENABLE -> validate(request.getVersion()).thenCompose(target -> enable(command, target));
+      case CANCEL -> router.readBarrier().thenCompose(passed -> cancel(command));
       case UNRECOGNIZED -> failed(KvError.UNKNOWN_METHOD);
     };
   }
@@ -59,19 +61,20 @@ final class DowngradeValidator {
         : CompletableFuture.completedFuture(target);
   }
 
-  private CompletableFuture<Void> enable(String target) {
-    return propose(DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build());
+  private CompletableFuture<Void> enable(KvCommand.Builder command, String target) {
+    return propose(
+        command.setDowngrade(DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target)));
   }
 
-  private CompletableFuture<Void> cancel() {
+  private CompletableFuture<Void> cancel(KvCommand.Builder command) {
     return state.downgrade().getEnabled()
-        ? propose(DowngradeInfo.getDefaultInstance())
+        ? propose(command.setDowngrade(DowngradeInfo.getDefaultInstance()))
         : CompletableFuture.completedFuture(null);
   }
 
-  private CompletableFuture<Void> propose(DowngradeInfo wanted) {
+  private CompletableFuture<Void> propose(KvCommand.Builder command) {
     return router
-        .propose(KvCommand.newBuilder().setDowngrade(wanted))
+        .propose(command)
         .thenApply(result -> CommandResults.of(result, CommandDone.class))
         .thenAccept(done -> {});
   }

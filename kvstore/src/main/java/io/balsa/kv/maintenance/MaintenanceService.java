@@ -21,8 +21,8 @@ import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
-import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ServerVersion;
@@ -113,7 +113,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   private CompletableFuture<AlarmResponse> changeAlarm(AlarmRequest request) {
     return router
-        .propose(KvCommand.newBuilder().setAlarm(request))
+        .propose(CallerContext.command().setAlarm(request))
         .thenApply(result -> CommandResults.of(result, AlarmResponse.class))
         .thenApply(
             done ->

@@ -2,9 +2,9 @@ package io.balsa.kv.maintenance;
 
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.UnaryReply;
 import io.grpc.stub.StreamObserver;
@@ -22,7 +22,7 @@ final class StandbyService extends StandbyGrpc.StandbyImplBase {
     UnaryReply.send(
         observer,
         router
-            .propose(KvCommand.newBuilder().setFollowedChanges(changes))
+            .propose(CallerContext.command().setFollowedChanges(changes))
             .thenApply(result -> CommandResults.of(result, CommandDone.class)));
   }
 }

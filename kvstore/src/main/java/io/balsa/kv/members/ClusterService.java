@@ -116,7 +116,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setIsLearner(request.getIsLearner())
             .build();
     KvCommand.Builder command =
-        KvCommand.newBuilder()
+        CallerContext.command()
             .setMemberAdd(
                 MemberAdd.newBuilder()
                     .setMember(added)
@@ -152,7 +152,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private CompletableFuture<MemberRemoveResponse> remove(long id) {
     KvCommand.Builder command =
-        KvCommand.newBuilder()
+        CallerContext.command()
             .setMemberRemove(MemberRemove.newBuilder().setId(id).setStrict(rules.strict));
     requireQuorum(
         command, MemberRequestValidator.canRemove(members(), id, self(), this::connectionAge));
@@ -178,7 +178,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       throw KvError.MEMBER_NOT_FOUND.exception();
     }
     KvCommand.Builder command =
-        KvCommand.newBuilder()
+        CallerContext.command()
             .setMemberUpdate(
                 MemberUpdate.newBuilder()
                     .setId(request.getID())
@@ -223,7 +223,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
       throw KvError.LEARNER_NOT_READY.exception();
     }
     KvCommand.Builder command =
-        KvCommand.newBuilder()
+        CallerContext.command()
             .setMemberPromote(MemberPromote.newBuilder().setId(id).setStrict(rules.strict));
     requireQuorum(command, true);
     return change(command, membership -> membership.voters().contains(learner))

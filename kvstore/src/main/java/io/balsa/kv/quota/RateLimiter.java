@@ -2,9 +2,9 @@ package io.balsa.kv.quota;
 
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.LogLimiter;
+import io.balsa.kv.rpc.CheckingListener;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientRejections;
-import io.balsa.kv.rpc.GrpcErrors;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -66,21 +66,21 @@ public final class RateLimiter implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     if (callsPerSecond.isEmpty()
-        || !LIMITED_METHODS.contains(call.getMethodDescriptor().getFullMethodName())
-        || admit(ClientId.of(call.getAttributes()))) {
+        || !LIMITED_METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
       return next.startCall(call, headers);
     }
-    call.close(GrpcErrors.of(KvError.TOO_MANY_REQUESTS).getStatus(), new Metadata());
-    return new ServerCall.Listener<>() {};
+    // The user is only known when the request has arrived.
+    return new CheckingListener<>(
+        call, request -> admit(ClientId.of(call.getAttributes())), next.startCall(call, headers));
   }
 
-  private boolean admit(ClientId client) {
+  private void admit(ClientId client) {
     long limit = callsPerSecond.getOrDefault(client.name(), otherClients);
     // A name has one limit on all hosts. Only clients without a name are told apart by their host.
     ClientId owner = client.name().isEmpty() ? client : new ClientId(client.name(), "");
     long now = System.nanoTime();
     if (limit == QuotaSettings.UNLIMITED || buckets.tryTake(owner, limit, now)) {
-      return true;
+      return;
     }
     rejections.add(ClientRejections.Reason.RATE_LIMIT);
     String entry =
@@ -96,6 +96,6 @@ public final class RateLimiter implements ServerInterceptor {
                     client,
                     limit,
                     LogLimiter.suffix(omitted)));
-    return false;
+    throw KvError.TOO_MANY_REQUESTS.exception();
   }
 }

@@ -6,9 +6,7 @@ import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
@@ -92,8 +90,8 @@ public final class RequestRouter implements AutoCloseable {
   }
 
   /**
-   * Proposes a command and completes with its result once this member has applied it. A command without a caller is
-   * proposed on behalf of {@link CallerContext#caller}. After a TIMEOUT, the command may still be applied. Fails with
+   * Proposes a command and completes with its result once this member has applied it. A client's command must start as
+   * {@link io.balsa.kv.rpc.CallerContext#command}. After a TIMEOUT, the command may still be applied. Fails with
    * NOT_PROPOSED if this member finds no leader in time.
    */
   public CompletableFuture<KvResult> propose(KvCommand.Builder command) {
@@ -103,10 +101,6 @@ public final class RequestRouter implements AutoCloseable {
   /** Like {@link #propose(KvCommand.Builder)}, but completes with the value of a function of the result. */
   public <T> CompletableFuture<T> propose(
       KvCommand.Builder command, Function<KvResult, T> response) {
-    Caller caller = CallerContext.caller();
-    if (caller != null && !command.hasCaller()) {
-      command.setCaller(caller);
-    }
     Bytes encoded = CommandCodec.encode(command);
     int overhead = command.hasFollowedChanges() ? FOLLOWED_OVERHEAD_BYTES : 0;
     if (encoded.size() > limits.requestBytesMax() + overhead) {

@@ -2,15 +2,14 @@ package io.balsa.kv.request;
 
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.LeaseGrpc;
+import io.balsa.kv.rpc.AbortableCall;
 import io.balsa.kv.rpc.GrpcErrors;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +77,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();
     if (method.getType() != MethodDescriptor.MethodType.UNARY) {
       OpenStreams open = method.getFullMethodName().equals(KEEP_ALIVE) ? keepAlives : streams;
-      return open.start(new StreamCall<>(call), headers, next);
+      return open.start(new AbortableCall<>(call), headers, next);
     }
     if (hasLeader.getAsBoolean()) {
       return next.startCall(call, headers);
@@ -90,7 +89,7 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
   /** The open streams that end after the same time without a leader. */
   private final class OpenStreams {
     private final Executor afterTimeout;
-    private final Set<StreamCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
+    private final Set<AbortableCall<?, ?>> calls = ConcurrentHashMap.newKeySet();
 
     /** Identifies the current time without a leader; null while there is a leader. */
     private volatile @Nullable Object leaderLoss;
@@ -101,30 +100,26 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
     }
 
     <Q, R> ServerCall.Listener<Q> start(
-        StreamCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        AbortableCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       // Added before the check, so that the stream also ends if the leader is lost after the check.
       calls.add(call);
       if (!hasLeader.getAsBoolean()) {
         calls.remove(call);
-        call.endWithoutLeader();
+        call.abort(KvError.NO_LEADER.exception());
         return new ServerCall.Listener<>() {};
       }
-      return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+      return new SimpleForwardingServerCallListener<>(
+          call.listener(next.startCall(call, headers))) {
         @Override
         public void onCancel() {
           calls.remove(call);
           super.onCancel();
         }
 
-        /** Cancels the handler of a stream that this interceptor has ended. */
         @Override
         public void onComplete() {
           calls.remove(call);
-          if (call.hasLostLeader) {
-            super.onCancel();
-          } else {
-            super.onComplete();
-          }
+          super.onComplete();
         }
       };
     }
@@ -138,58 +133,10 @@ public final class RequireLeaderInterceptor implements ServerInterceptor {
         afterTimeout.execute(
             () -> {
               if (leaderLoss == loss) {
-                calls.forEach(StreamCall::endWithoutLeader);
+                calls.forEach(call -> call.abort(KvError.NO_LEADER.exception()));
               }
             });
       }
-    }
-  }
-
-  /**
-   * A call that can be ended while its handler uses it. The lock is needed because a {@link ServerCall} isn't
-   * thread-safe. After the end, the handler's responses are ignored.
-   */
-  private static final class StreamCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-    private boolean hasEnded;
-    volatile boolean hasLostLeader;
-
-    StreamCall(ServerCall<Q, R> call) {
-      super(call);
-    }
-
-    @Override
-    public synchronized void sendHeaders(Metadata headers) {
-      if (!hasEnded) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public synchronized void sendMessage(R message) {
-      if (!hasEnded) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (end()) {
-        super.close(status, trailers);
-      }
-    }
-
-    void endWithoutLeader() {
-      if (end()) {
-        hasLostLeader = true;
-        super.close(GrpcErrors.of(KvError.NO_LEADER).getStatus(), new Metadata());
-      }
-    }
-
-    /** Returns whether this is the first call. The caller closes the call without the lock, as this runs callbacks. */
-    private synchronized boolean end() {
-      boolean isFirst = !hasEnded;
-      hasEnded = true;
-      return isFirst;
     }
   }
 }

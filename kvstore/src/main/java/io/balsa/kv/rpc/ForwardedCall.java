@@ -7,7 +7,7 @@ import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
-import io.grpc.Contexts;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -53,7 +53,18 @@ public final class ForwardedCall implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata metadata, ServerCallHandler<Q, R> next) {
-    return Contexts.interceptCall(
-        Context.current().withValue(MARKED, isMarked(metadata)), call, metadata, next);
+    boolean isMarked = isMarked(metadata);
+    // Extends the context of each callback, which names the user.
+    return new SimpleForwardingServerCallListener<>(next.startCall(call, metadata)) {
+      @Override
+      public void onMessage(Q request) {
+        Context.current().withValue(MARKED, isMarked).run(() -> super.onMessage(request));
+      }
+
+      @Override
+      public void onHalfClose() {
+        Context.current().withValue(MARKED, isMarked).run(super::onHalfClose);
+      }
+    };
   }
 }

@@ -256,6 +256,7 @@ final class CommandBatch {
           MEMBER_PUBLISH ->
           changeMembers(command);
       case ALARM -> applyAlarm(command.getAlarm());
+      case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
       case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
       case DOWNGRADE -> applyDowngrade(command.getDowngrade());
       case AUTH_ENABLE,

@@ -75,6 +75,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private final LeaseView leases;
   private final StateHashTrail stateHashes = new StateHashTrail();
 
+  /** Held by the apply thread while the store may contain more than the published state. */
+  private final Object unpublishedWrite = new Object();
+
   /** Replaced by the apply thread when a snapshot is restored or a write has failed. */
   private VersionCache versionCache;
 
@@ -277,10 +280,13 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   /**
    * Creates a backup that contains all commands applied before the call, and possibly some applied during the call.
-   * Blocks on disk I/O. Several backups may be open at the same time.
+   * When the method returns, {@link #auth} is at least as new as the backup. Blocks on disk I/O. Several backups may be open at the same time.
    */
   public StoreBackup backup() {
-    return store.backup();
+    StoreBackup backup = store.backup();
+    synchronized (unpublishedWrite) {
+      return backup;
+    }
   }
 
   /**
@@ -363,8 +369,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     List<Entry> remaining = commands;
     do {
       List<Entry> next = remaining;
-      CommandBatch batch = publisher.read(now -> applyBatch(now, next, through, memory));
-      publish(store.snapshot(), batch.newState(), batch.auth());
+      CommandBatch batch;
+      synchronized (unpublishedWrite) {
+        batch = publisher.read(now -> applyBatch(now, next, through, memory));
+        publish(store.snapshot(), batch.newState(), batch.auth());
+      }
       stateHashes.add(batch.stateHashes());
       Failpoints.at(KvFailpoint.STATE_AFTER_PUBLISH);
       notifyListeners(batch);
@@ -444,8 +453,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     compactor.runExclusively(
         () -> {
-          store.restore(snapshot, rows -> validate(rows, meta));
-          publishStored();
+          synchronized (unpublishedWrite) {
+            store.restore(snapshot, rows -> validate(rows, meta));
+            publishStored();
+          }
         });
     listeners.onRestored();
     wakeCompaction();

@@ -9,6 +9,7 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
@@ -91,6 +93,9 @@ final class WatchDispatcher {
 
   private long position;
 
+  /** The users and roles against which all watchers were last checked. */
+  private AuthState checkedAuth = AuthState.INITIAL;
+
   WatchDispatcher(
       EventSource source,
       PreviousVersions previousVersions,
@@ -110,12 +115,12 @@ final class WatchDispatcher {
     stream.pullRequest();
   }
 
-  void handle(WatchStream stream, WatchRequest request) {
+  void handle(WatchStream stream, WatchRequest request, WatchAuthorizer.Owner owner) {
     if (stream.isClosed()) {
       return;
     }
     switch (request.getRequestUnionCase()) {
-      case CREATE_REQUEST -> create(stream, request.getCreateRequest());
+      case CREATE_REQUEST -> create(stream, request.getCreateRequest(), owner);
       case CANCEL_REQUEST -> cancel(stream, request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> {
         stream.progressRevision = source.currentRevision();
@@ -124,13 +129,6 @@ final class WatchDispatcher {
       case REQUESTUNION_NOT_SET -> {} // Unknown requests of newer clients are ignored, as in etcd.
     }
     stream.pullRequest();
-  }
-
-  void handleRejected(WatchStream stream, String reason) {
-    if (!stream.isClosed()) {
-      reject(stream, reason, source.currentRevision());
-      stream.pullRequest();
-    }
   }
 
   void onReady(WatchStream stream) {
@@ -162,11 +160,16 @@ final class WatchDispatcher {
 
   // ---- watchers ----
 
-  private void create(WatchStream stream, WatchCreateRequest request) {
+  private void create(WatchStream stream, WatchCreateRequest request, WatchAuthorizer.Owner owner) {
     long current = source.currentRevision();
     KeyRange range = Watcher.rangeOf(request);
     if (request.getStartRevision() < 0) {
       reject(stream, KvError.COMPACTED.text(), current);
+      return;
+    }
+    Optional<String> denial = owner.denial(source.auth(), range);
+    if (denial.isPresent()) {
+      reject(stream, denial.get(), current);
       return;
     }
     if (range.isEmpty()) {
@@ -182,7 +185,7 @@ final class WatchDispatcher {
       return;
     }
     long id = request.getWatchId() != 0 ? request.getWatchId() : stream.nextId();
-    Watcher watcher = new Watcher(stream, id, range, request);
+    Watcher watcher = new Watcher(stream, id, range, request, owner);
     stream.watchers.put(id, watcher);
     watcherCount.incrementAndGet();
     stream.send(watcher.response().setHeader(headers.apply(current)).setCreated(true).build());
@@ -224,9 +227,14 @@ final class WatchDispatcher {
   private void cancel(WatchStream stream, long id) {
     Watcher watcher = stream.watcher(id);
     if (watcher != null) {
-      remove(watcher);
-      stream.send(watcher.response().setHeader(headers.apply(position)).setCanceled(true).build());
+      cancel(watcher, "");
     }
+  }
+
+  private void cancel(Watcher watcher, String reason) {
+    remove(watcher);
+    WatchResponse.Builder response = watcher.response().setCanceled(true).setCancelReason(reason);
+    watcher.stream.send(response.setHeader(headers.apply(position)).build());
   }
 
   private void cancelCompacted(Watcher watcher, long compacted) {
@@ -238,6 +246,23 @@ final class WatchDispatcher {
             .setCanceled(true)
             .setCompactRevision(compacted)
             .build());
+  }
+
+  /**
+   * Cancels the watchers whose users may no longer read their keys. Must be called between obtaining events and
+   * delivering them. A watcher then never receives an event that follows the loss of its permission in the log.
+   */
+  private void cancelForbidden() {
+    AuthState auth = source.auth();
+    if (auth == checkedAuth) {
+      return;
+    }
+    checkedAuth = auth;
+    for (WatchStream stream : streams) {
+      for (Watcher watcher : List.copyOf(stream.watchers.values())) {
+        watcher.owner.denial(auth, watcher.range).ifPresent(reason -> cancel(watcher, reason));
+      }
+    }
   }
 
   private void markSynced(Watcher watcher) {
@@ -285,6 +310,7 @@ final class WatchDispatcher {
    */
   void dispatch(List<RevisionEvents> revisions, long appliedRevision) {
     Failpoints.at(KvFailpoint.WATCH_BEFORE_LIVE);
+    cancelForbidden();
     if (index.needsPrevKv()) {
       previousVersions.expect(revisions, this::isPrevKvRequested);
     }
@@ -328,6 +354,7 @@ final class WatchDispatcher {
             "the history ends at revision %d, but must contain revision %d",
             position,
             revision);
+        cancelForbidden();
         for (int from = 0; from < history.revisions().size(); ) {
           from = dispatchChunk(history.revisions(), from);
         }
@@ -494,6 +521,10 @@ final class WatchDispatcher {
               first.stream.memory().historyBytesMax(historyBytesMax(first)));
     } catch (HistoryCompactedException e) {
       cancelCompacted(first, e.compactedRevision());
+      return;
+    }
+    cancelForbidden();
+    if (first.mode == Watcher.Mode.ENDED) {
       return;
     }
     List<SharedEvent> events =

@@ -1,6 +1,7 @@
 package io.balsa.kv.watch;
 
 import io.balsa.kv.model.KvError;
+import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
@@ -16,7 +17,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The Watch service of the etcd v3 API.
@@ -74,20 +74,25 @@ public final class WatchService {
       implements StreamObserver<WatchRequest> {
     @Override
     public void onNext(WatchRequest request) {
-      // A negative start revision is rejected before the permission check, as in etcd.
-      if (!request.hasCreateRequest() || request.getCreateRequest().getStartRevision() < 0) {
+      if (!request.hasCreateRequest()) {
         stream.onRequest(request);
         return;
       }
       var unused =
           authorizer
-              .check(request.getCreateRequest())
-              .exceptionally(failure -> Optional.of(KvError.SERVER_STOPPED))
-              .thenAccept(
-                  denial ->
-                      denial.ifPresentOrElse(
-                          error -> stream.onRejectedRequest(WatchAuthorizer.cancelReason(error)),
-                          () -> stream.onRequest(request)));
+              .identify()
+              .whenComplete(
+                  (owner, failure) -> {
+                    if (failure == null) {
+                      stream.onRequest(request, owner);
+                    } else {
+                      // Clients repeat their watches on another member only if the stream ends.
+                      stream.onFailure(
+                          KvException.unwrap(failure) instanceof KvException refusal
+                              ? refusal.error()
+                              : KvError.SERVER_STOPPED);
+                    }
+                  });
     }
 
     @Override

@@ -78,14 +78,19 @@ public final class WatchStream {
     }
   }
 
-  /** Processes a request. Must be called once after each {@link WatchSink#pullRequest}. */
+  /** Processes a request of this member itself. Must be called once after each {@link WatchSink#pullRequest}. */
   public void onRequest(WatchRequest request) {
-    submit(core -> core.handle(this, request));
+    onRequest(request, WatchAuthorizer.Owner.MEMBER);
   }
 
-  /** Rejects a create request with a reason. Called instead of {@link #onRequest}. */
-  public void onRejectedRequest(String reason) {
-    submit(core -> core.handleRejected(this, reason));
+  /** Like {@link #onRequest(WatchRequest)}. A watch that the request creates ends when its owner loses the permission. */
+  void onRequest(WatchRequest request, WatchAuthorizer.Owner owner) {
+    submit(core -> core.handle(this, request, owner));
+  }
+
+  /** Ends the stream with an error. */
+  void onFailure(KvError error) {
+    submit(core -> core.fail(this, error));
   }
 
   /** Called when the sink accepts responses again. */

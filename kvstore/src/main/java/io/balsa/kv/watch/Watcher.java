@@ -27,6 +27,7 @@ final class Watcher {
   final WatchStream stream;
   final long id;
   final KeyRange range;
+  final WatchAuthorizer.Owner owner;
 
   /** The requested start revision; 0 to start after the current revision. */
   final long startRevision;
@@ -52,10 +53,16 @@ final class Watcher {
   /** Whether events were sent since the last progress notification. */
   boolean hasSentEvents;
 
-  Watcher(WatchStream stream, long id, KeyRange range, WatchCreateRequest request) {
+  Watcher(
+      WatchStream stream,
+      long id,
+      KeyRange range,
+      WatchCreateRequest request,
+      WatchAuthorizer.Owner owner) {
     this.stream = stream;
     this.id = id;
     this.range = range;
+    this.owner = owner;
     this.startRevision = request.getStartRevision();
     this.prevKv = request.getPrevKv();
     this.fragment = request.getFragment();

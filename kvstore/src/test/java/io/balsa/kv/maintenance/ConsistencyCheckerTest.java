@@ -3,6 +3,11 @@ package io.balsa.kv.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.balsa.kv.model.KvError;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.server.AuthClient;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberClient;
 import io.balsa.kv.server.MemberComponents;
@@ -11,6 +16,7 @@ import io.balsa.kv.state.HiddenKeyBug;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.model.DataCorruptionException;
+import io.grpc.Channel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +80,25 @@ final class ConsistencyCheckerTest {
         assertThat(client.get(COUNTER)).isEqualTo("value" + (COMMANDS - 1));
         assertThat(client.version(COUNTER)).isEqualTo(COMMANDS);
       }
+    }
+  }
+
+  @Test
+  void alarmIsRaisedWhileAuthenticationIsEnabled() throws Exception {
+    try (TestCluster cluster = TestCluster.stopped(dir, 2);
+        KvServer faulty = KvServer.start(cluster.config(0), quick(true));
+        KvServer second = KvServer.start(cluster.config(1, "--bcrypt-cost=4"), quick(false))) {
+      faulty.ready().get(30, TimeUnit.SECONDS);
+      second.ready().get(30, TimeUnit.SECONDS);
+      Channel root = new AuthClient(second.channel()).enableAuth().channel();
+      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(COUNTER)).build();
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 5 * COMMANDS; i++) {
+                  KVGrpc.newBlockingStub(root).put(put);
+                }
+              })
+          .hasMessageContaining(KvError.CORRUPT_CLUSTER.text());
     }
   }
 

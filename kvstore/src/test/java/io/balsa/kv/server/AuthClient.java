@@ -25,7 +25,7 @@ import io.grpc.stub.MetadataUtils;
 import java.util.concurrent.TimeUnit;
 
 /** A client with an optional auth token. Thread-safe. */
-record AuthClient(Channel channel) {
+public record AuthClient(Channel channel) {
   AuthClient withToken(String token) {
     return withHeader("token", token);
   }
@@ -109,7 +109,7 @@ record AuthClient(Channel channel) {
    * Enables authentication with two users: {@code root}, and {@code ada}, who can read and write the prefix {@code ada/} and read
    * the key {@code shared}. Returns a client that is logged in as root.
    */
-  AuthClient enableAuth() {
+  public AuthClient enableAuth() {
     addUser("root");
     grantRole("root", "root");
     addUser("ada");

@@ -459,6 +459,7 @@ final class AuthTest {
 
     root.auth().userDelete(AuthUserDeleteRequest.newBuilder().setName("ada").build());
     ada.onNext(watch("ada/", "ada0"));
+    assertThat(next(received).getCancelReason()).as("the open watch").endsWith("permission denied");
     assertWatchRejected(
         received, "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token");
     ada.onCompleted();

@@ -119,7 +119,7 @@ final class JsonGatewayTest {
   }
 
   /** Stores the messages of a WebSocket. */
-  private record MessageQueue(BlockingQueue<String> messages) implements WebSocket.Listener {
+  record MessageQueue(BlockingQueue<String> messages) implements WebSocket.Listener {
     @Override
     public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence text, boolean last) {
       messages.add(text.toString());

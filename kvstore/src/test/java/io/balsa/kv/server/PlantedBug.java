@@ -9,6 +9,7 @@ import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.RevisionLossBug;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -113,6 +114,11 @@ enum PlantedBug implements MemberComponents {
     @Override
     public void keepValue(KeyValue written, int sub) {
       events.keepValue(written, sub);
+    }
+
+    @Override
+    public AuthState auth() {
+      return events.auth();
     }
 
     /** Hides the compaction, so that watches from compacted revisions are accepted. */

@@ -11,9 +11,11 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Empty;
 import io.balsa.kv.ctl.BalsaCtl;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.AuthDisableRequest;
+import io.balsa.kv.proto.AuthUserDeleteRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -194,6 +196,12 @@ final class TlsClusterTest {
       // As in etcd, the JSON gateway ignores the certificate.
       assertThat(curl(0, ada, "/v3/kv/range", "-d", "{\"key\":\"YWRhLzE=\"}"))
           .contains(KvError.USER_EMPTY.text());
+      // A certificate outlives its user, but its calls don't.
+      RawCall held = new RawCall(user, "etcdserverpb.Maintenance/Status");
+      assertThat(user.kv().range(get("ada/1")).hasHeader()).isTrue();
+      user.as("root").auth().userDelete(AuthUserDeleteRequest.newBuilder().setName("ada").build());
+      assertThat(held.send(Empty.getDefaultInstance()).halfClose().end().getDescription())
+          .isEqualTo(KvError.PERMISSION_DENIED.text());
     } finally {
       assertThat(admin.auth().authDisable(AuthDisableRequest.getDefaultInstance()).hasHeader())
           .isTrue();

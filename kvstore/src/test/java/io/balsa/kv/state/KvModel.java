@@ -95,7 +95,8 @@ final class KvModel {
           yield CommandDone.newBuilder().setHeader(header()).build();
         }
         case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint(), term);
-        case ALARM, SPACE_REPORT, DOWNGRADE -> throw new AssertionError("see AlarmRulesTest");
+        case ALARM, AUTO_ALARM, SPACE_REPORT, DOWNGRADE ->
+            throw new AssertionError("see AlarmRulesTest");
         case FOLLOWED_CHANGES -> throw new AssertionError("see StandbyRulesTest");
         case MEMBERS_BOOTSTRAP, MEMBER_PUBLISH -> member(command);
         case MEMBER_ADD,

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.store.HeapStore;
@@ -27,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -157,6 +160,29 @@ class SnapshotTest {
       log.applyAllThrough(target, 10, 200);
       restore(target, log.entry(200).id(), snapshot);
       assertThat(target.hashKv(0)).isEqualTo(source.hashKv(0));
+    }
+  }
+
+  /** Otherwise, a backup could be sent to a user whose deletion it contains. */
+  @Test
+  void backupWaitsUntilItsCommandsArePublished() throws Exception {
+    try (KvStateMachine source = KvStateMachine.open(dir.resolve("a"), CONFIG)) {
+      FutureTask<Boolean> seesUser =
+          new FutureTask<>(
+              () -> {
+                source.backup().close();
+                return source.auth().user("ada").isPresent();
+              });
+      Thread backup = new Thread(seesUser);
+      source.onStoreWritten(
+          nanos -> {
+            backup.start();
+            while (!seesUser.isDone() && backup.getState() != Thread.State.BLOCKED) {
+              Thread.yield();
+            }
+          });
+      source.apply(new EntryId(1, 1), CommandCodec.encode(AuthCommandBuilders.userAdd("ada")));
+      assertThat(seesUser.get()).isTrue();
     }
   }
 

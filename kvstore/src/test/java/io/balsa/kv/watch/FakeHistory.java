@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -27,6 +28,8 @@ final class FakeHistory implements EventSource {
   private final Map<String, KeyValue> latest = new TreeMap<>();
   private long compacted = -1;
   private int reads;
+  private volatile AuthState auth = AuthState.INITIAL;
+  private volatile Runnable beforeRead = () -> {};
   private final List<Long> keptRevisions = new ArrayList<>();
   private @Nullable RuntimeException readFailure;
   private volatile Runnable beforeVersionRead = () -> {};
@@ -113,6 +116,20 @@ final class FakeHistory implements EventSource {
     return List.copyOf(revisions);
   }
 
+  void setAuth(AuthState next) {
+    auth = next;
+  }
+
+  /** Runs an action at the start of each read of the history. */
+  void beforeRead(Runnable action) {
+    beforeRead = action;
+  }
+
+  @Override
+  public AuthState auth() {
+    return auth;
+  }
+
   synchronized int reads() {
     return reads;
   }
@@ -131,6 +148,7 @@ final class FakeHistory implements EventSource {
   public synchronized HistoryBatch read(
       long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax) {
     reads++;
+    beforeRead.run();
     if (readFailure != null) {
       throw readFailure;
     }

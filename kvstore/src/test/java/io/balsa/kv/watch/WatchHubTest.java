@@ -11,15 +11,19 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.command.AuthSettings;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -95,6 +99,51 @@ class WatchHubTest {
 
   private WatchResponse last() {
     return sink.responses.get(sink.responses.size() - 1);
+  }
+
+  private void createAnonymously(long startRevision) {
+    WatchCreateRequest.Builder create =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a"))
+            .setStartRevision(startRevision);
+    stream.onRequest(
+        WatchRequest.newBuilder().setCreateRequest(create).build(),
+        auth -> Permissions.of(auth, null));
+    runHub();
+  }
+
+  /** Enables authentication and writes a key just before the next read of the history. */
+  private void protectBeforeRead() {
+    AuthSettings enabled = AuthSettings.newBuilder().setEnabled(true).build();
+    history.beforeRead(
+        () -> {
+          history.setAuth(AuthState.of(enabled, new TreeMap<>(), new TreeMap<>()));
+          history.put("a", "secret");
+        });
+  }
+
+  private void assertCancelledWithoutEvents() {
+    assertThat(sink.responses).hasSize(2).allMatch(response -> response.getEventsCount() == 0);
+    assertThat(last().getCancelReason()).endsWith(KvError.USER_EMPTY.text());
+    assertThat(hub.watcherCount()).isZero();
+  }
+
+  @Test
+  void historyIsCheckedAgainstTheStateFromWhichItWasRead() {
+    history.put("a", "1");
+    protectBeforeRead();
+    createAnonymously(2);
+    assertCancelledWithoutEvents();
+  }
+
+  @Test
+  void restoredEventsAreCheckedAgainstTheStateFromWhichTheyWereRead() {
+    createAnonymously(0);
+    history.put("a", "1");
+    protectBeforeRead();
+    hub.onRestored();
+    runHub();
+    assertCancelledWithoutEvents();
   }
 
   @Test

@@ -57,6 +57,7 @@ public final class CommandAuthorizer {
           MEMBER_REPLACE,
           MEMBER_PUBLISH,
           SPACE_REPORT,
+          AUTO_ALARM,
           AUTO_COMPACTION,
           TOKEN_ISSUE,
           BODY_NOT_SET -> {}

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.auth;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Permissions {
   /** The permissions of every caller while authentication is disabled. */
-  private static final Permissions UNRESTRICTED = new Permissions("", List.of(), true, List.of());
+  public static final Permissions UNRESTRICTED = new Permissions("", List.of(), true, List.of());
 
   private final String user;
   private final List<String> roles;
@@ -105,6 +106,12 @@ public final class Permissions {
 
   public void read(ByteString key, ByteString end) {
     require(isRoot || readableKeys.covers(key, end));
+  }
+
+  public void read(KeyRange keys) {
+    read(
+        ByteString.copyFrom(keys.key().toByteArray()),
+        ByteString.copyFrom(keys.end().toByteArray()));
   }
 
   public void write(ByteString key, ByteString end) {

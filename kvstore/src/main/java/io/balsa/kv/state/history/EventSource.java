@@ -2,6 +2,7 @@ package io.balsa.kv.state.history;
 
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.HistoryPosition;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,9 @@ public interface EventSource {
 
   /** The oldest revision with readable history; -1 before the first compaction. */
   long compactedRevision();
+
+  /** The newest users and roles. They are at least as new as all events that were read or reported before the call. */
+  AuthState auth();
 
   /**
    * Reads events in log order. A revision is never split, so the first revision is returned completely even if it

@@ -3,6 +3,7 @@ package io.balsa.kv.state.history;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.EventRow;
@@ -35,6 +36,11 @@ public final class HistoryReader implements EventSource {
   @Override
   public long compactedRevision() {
     return publisher.state().compacted();
+  }
+
+  @Override
+  public AuthState auth() {
+    return publisher.auth();
   }
 
   @Override
