@@ -1,27 +1,31 @@
 package io.balsa.kv.admin;
 
 import io.balsa.kv.lease.LeaseFeature;
-import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.watch.WatchFeature;
 import io.grpc.ServerServiceDefinition;
 import java.time.Clock;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** The Admin service, and the measurements that it reports. Thread-safe. */
 public final class AdminFeature implements Feature {
+  private final PeerCalls peers;
   private final MemberReport report;
   private final AdminService service;
 
   public AdminFeature(
       MemberContext context,
       CallTimers timers,
-      PeerPortClient peerPorts,
+      PeerCalls peers,
       WatchFeature watches,
       LeaseFeature leases,
       long quotaBytes) {
+    this.peers = peers;
     ElectionHistory elections = new ElectionHistory(Clock.systemUTC());
     context.replica().addListener(elections::onStatus);
     this.report =
@@ -31,7 +35,7 @@ public final class AdminFeature implements Feature {
             elections,
             new MemberReport.Counts(watches.hub()::watcherCount, leases::count, quotaBytes));
     this.service =
-        new AdminService(context, new StatusCollector(context, peerPorts, report::details));
+        new AdminService(context, peers, new StatusCollector(context, peers, report::details));
   }
 
   /** Returns the current details of this member. Throws an {@link IllegalStateException} while the member starts. */
@@ -52,6 +56,9 @@ public final class AdminFeature implements Feature {
   @Override
   public void start() {
     report.start();
+    peers.serve(PeerMethod.MOVE_LEADER, service::moveLeaderLocally);
+    peers.serve(
+        PeerMethod.DETAILS, (request, caller) -> CompletableFuture.completedFuture(details()));
   }
 
   @Override

@@ -5,8 +5,8 @@ import com.google.protobuf.Message;
 import io.balsa.kv.maintenance.LeadershipMover;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.KvError;
+import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.MemberId;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.ResponseHeader;
@@ -19,21 +19,21 @@ import io.balsa.kv.proto.admin.ListKeysRequest;
 import io.balsa.kv.proto.admin.ListKeysResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.UnaryResponseFuture;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.ClientId;
-import io.balsa.kv.rpc.ForwardedCall;
+import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.kv.rpc.ResponseMemory;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.auth.Permissions;
-import io.grpc.ManagedChannel;
-import io.grpc.Status;
+import io.balsa.raft.model.NodeId;
 import io.grpc.stub.StreamObserver;
-import java.util.Optional;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The Admin service. Handlers don't block. */
 final class AdminService extends AdminGrpc.AdminImplBase {
@@ -41,10 +41,12 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private static final int CHANGES_MAX = 100;
 
   private final MemberContext context;
+  private final PeerCalls peers;
   private final StatusCollector collector;
 
-  AdminService(MemberContext context, StatusCollector collector) {
+  AdminService(MemberContext context, PeerCalls peers, StatusCollector collector) {
     this.context = context;
+    this.peers = peers;
     this.collector = collector;
   }
 
@@ -64,45 +66,28 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
-    Optional<ManagedChannel> leader = context.leaderChannel().current();
-    if (ForwardedCall.isForwarded() || leader.isEmpty()) {
+    Caller caller = CallerContext.caller();
+    NodeId leader = context.replica().leader().orElse(null);
+    if (leader == null) {
+      observer.onError(GrpcErrors.of(KvError.NO_LEADER));
+    } else if (leader.equals(context.self().toNodeId())) {
+      UnaryReply.send(observer, moveLeaderLocally(request, caller));
+    } else {
+      Duration timeout = context.electionTimeout().multipliedBy(2);
       UnaryReply.send(
-          observer,
-          context.hasLeader()
-              ? LeadershipMover.to(new MemberId(request.getTargetID()), context.router().replica())
-              : CompletableFuture.failedFuture(KvError.NO_LEADER.exception()));
-      return;
+          observer, peers.call(leader, PeerMethod.MOVE_LEADER, request, caller, timeout));
     }
-    UnaryResponseFuture<MoveLeaderResponse> answer = new UnaryResponseFuture<>();
-    MaintenanceGrpc.newStub(ForwardedCall.marking(leader.get(), CallerContext.credentials()))
-        .withDeadlineAfter(2 * context.electionTimeout().toMillis(), TimeUnit.MILLISECONDS)
-        .moveLeader(request, answer);
-    UnaryReply.send(
-        observer,
-        answer
-            .future()
-            .exceptionallyCompose(
-                failure -> confirmLeader(new MemberId(request.getTargetID()), failure)));
   }
 
-  /**
-   * Returns success if the target leads although the forwarded call has failed. The channel to a former leader is closed
-   * as soon as this member learns of the transfer, often before the response arrives.
-   */
-  private CompletableFuture<MoveLeaderResponse> confirmLeader(MemberId target, Throwable failure) {
-    if (Status.fromThrowable(failure).getCode() != Status.Code.UNAVAILABLE) {
-      return CompletableFuture.failedFuture(failure);
+  /** Fails unless this member leads and the caller has the root role. */
+  CompletableFuture<MoveLeaderResponse> moveLeaderLocally(
+      MoveLeaderRequest request, @Nullable Caller caller) {
+    try {
+      context.requireRoot(caller);
+    } catch (KvException denied) {
+      return CompletableFuture.failedFuture(denied);
     }
-    return context
-        .router()
-        .readBarrier()
-        .thenApply(
-            passed -> {
-              if (!context.replica().leader().equals(Optional.of(target.toNodeId()))) {
-                throw KvError.LEADER_TRANSFER_TIMEOUT.exception();
-              }
-              return MoveLeaderResponse.getDefaultInstance();
-            });
+    return LeadershipMover.to(new MemberId(request.getTargetID()), context.router().replica());
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.balsa.kv.admin;
 
-import io.balsa.kv.members.PeerPortClient;
+import com.google.protobuf.Empty;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
@@ -9,43 +9,38 @@ import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.proto.admin.MemberStatus;
 import io.balsa.kv.proto.admin.MemberStatusOrBuilder;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.state.rows.Alarm;
-import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the status of all members through their peer ports. Calls within half a second share one result, so that many
+ * Collects the status of all members over the peer connections. Calls within half a second share one result, so that many
  * open consoles cost no more than one. Thread-safe; never blocks.
  */
 final class StatusCollector {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  /** The start of Netty's messages: the name of a system call and its error number. */
-  private static final Pattern SYSTEM_CALL =
-      Pattern.compile("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ");
-
   private static final long REUSE_NANOS = Duration.ofMillis(500).toNanos();
 
   private final MemberContext context;
-  private final PeerPortClient peerPorts;
+  private final PeerCalls peers;
   private final Supplier<MemberDetails> self;
 
   // Guarded by this.
   private @Nullable CompletableFuture<ClusterStatusResponse> latest;
   private long startNanos;
 
-  StatusCollector(MemberContext context, PeerPortClient peerPorts, Supplier<MemberDetails> self) {
+  StatusCollector(MemberContext context, PeerCalls peers, Supplier<MemberDetails> self) {
     this.context = context;
-    this.peerPorts = peerPorts;
+    this.peers = peers;
     this.self = self;
   }
 
@@ -70,24 +65,19 @@ final class StatusCollector {
     CompletableFuture<MemberDetails> details =
         member.getID() == context.self().value()
             ? CompletableFuture.completedFuture(self.get())
-            : peerPorts.details(URI.create(member.getPeerURLs(0)), TIMEOUT);
+            : peers.call(
+                new MemberId(member.getID()).toNodeId(),
+                PeerMethod.DETAILS,
+                Empty.getDefaultInstance(),
+                null,
+                TIMEOUT);
     return details.handle(
         (answer, failure) -> {
           MemberStatus.Builder status = MemberStatus.newBuilder().setMember(member);
-          if (failure != null) {
-            return status.setError(reason(failure));
-          }
-          return answer.getId() == member.getID()
+          return failure == null
               ? status.setDetails(answer)
-              : status.setError("another member answers at " + member.getPeerURLs(0));
+              : status.setError(String.valueOf(KvException.unwrap(failure).getMessage()));
         });
-  }
-
-  private static String reason(Throwable failure) {
-    Throwable cause = KvException.unwrap(failure);
-    return cause instanceof TimeoutException || cause.getMessage() == null
-        ? "no answer within a second"
-        : SYSTEM_CALL.matcher(cause.getMessage()).replaceFirst("");
   }
 
   private ClusterStatusResponse summarize(List<MemberStatus.Builder> members) {

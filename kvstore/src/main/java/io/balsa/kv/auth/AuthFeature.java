@@ -7,7 +7,6 @@ import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import io.grpc.ServerServiceDefinition;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 
 /** The Auth service, tokens, passwords, and the interceptor that authenticates calls. Thread-safe. */
@@ -22,12 +21,7 @@ public final class AuthFeature implements Feature {
     this.passwords = new Passwords(config.bcryptCost());
     this.tokens = tokens(context, config);
     this.interceptor =
-        new AuthInterceptor(
-            state::auth,
-            tokens,
-            certificateUserTokens(context, config),
-            context.router(),
-            config.certificateUsers());
+        new AuthInterceptor(state::auth, tokens, context.router(), config.certificateUsers());
     this.service = new AuthService(context.router(), state, tokens, passwords);
     state.addListener(
         new ApplyListener() {
@@ -46,16 +40,6 @@ public final class AuthFeature implements Feature {
         context.router(),
         () -> context.replica().status().appliedIndex(),
         config.tokenTtl(),
-        System::nanoTime);
-  }
-
-  private CertificateUserTokens certificateUserTokens(MemberContext context, AuthConfig config) {
-    Duration ttl = config.jwt().map(JwtConfig::ttl).orElse(config.tokenTtl());
-    return new CertificateUserTokens(
-        tokens,
-        context.state()::auth,
-        () -> context.replica().term(),
-        ttl.dividedBy(2),
         System::nanoTime);
   }
 

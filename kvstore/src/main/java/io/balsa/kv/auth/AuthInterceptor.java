@@ -7,13 +7,11 @@ import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.ClientCertificate;
 import io.balsa.kv.rpc.DeferredCall;
-import io.balsa.kv.rpc.ForwardedCall;
 import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.watch.WatchAuthorizer;
 import io.balsa.raft.model.NodeStoppedException;
-import io.grpc.CallCredentials;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -39,19 +37,16 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
 
   private final Supplier<AuthState> auth;
   private final Tokens tokens;
-  private final CertificateUserTokens certificateUserTokens;
   private final RequestRouter router;
   private final boolean certificateUsers;
 
   /** What a client has sent to identify its user. As in etcd, the certificate counts only if there is no token. */
   final class Identity {
     private final ServerCall<?, ?> call;
-    private final Metadata headers;
     private final @Nullable String token;
 
     private Identity(ServerCall<?, ?> call, Metadata headers) {
       this.call = call;
-      this.headers = headers;
       this.token = token(headers);
     }
 
@@ -64,29 +59,18 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
       if (token != null) {
         return tokens.resolve(token, now);
       }
-      // The certificate on a forwarded call belongs to the member that has forwarded it.
-      boolean isFromUser = certificateUsers && !ForwardedCall.isMarked(headers);
-      String commonName = isFromUser ? ClientCertificate.commonName(call) : null;
+      String commonName = certificateUsers ? ClientCertificate.commonName(call) : null;
       if (commonName == null) {
         throw KvError.USER_EMPTY.exception();
       }
       return Caller.newBuilder().setUser(commonName).setAuthRevision(now.revision()).build();
     }
-
-    Context contextOf(Caller caller) {
-      return CallerContext.of(caller, credentials(token, caller));
-    }
   }
 
   AuthInterceptor(
-      Supplier<AuthState> auth,
-      Tokens tokens,
-      CertificateUserTokens certificateUserTokens,
-      RequestRouter router,
-      boolean certificateUsers) {
+      Supplier<AuthState> auth, Tokens tokens, RequestRouter router, boolean certificateUsers) {
     this.auth = auth;
     this.tokens = tokens;
-    this.certificateUserTokens = certificateUserTokens;
     this.router = router;
     this.certificateUsers = certificateUsers;
   }
@@ -118,14 +102,6 @@ public final class AuthInterceptor implements ServerInterceptor, WatchAuthorizer
       return GrpcErrors.reject(call, e);
     }
     return start.get();
-  }
-
-  /** Returns the credentials for forwarding the call to the leader. */
-  private CallCredentials credentials(@Nullable String token, Caller caller) {
-    return new TokenCredentials(
-        token == null
-            ? () -> certificateUserTokens.of(caller)
-            : () -> CompletableFuture.completedFuture(token));
   }
 
   private static @Nullable String token(Metadata headers) {

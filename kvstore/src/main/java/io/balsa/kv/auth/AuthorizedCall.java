@@ -1,5 +1,6 @@
 package io.balsa.kv.auth;
 
+import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.AbortableCall;
@@ -77,7 +78,7 @@ final class AuthorizedCall<Q, R> extends AbortableCall<Q, R> {
       return;
     }
     caller = user;
-    Context context = user == null ? Context.current() : identity.contextOf(user);
+    Context context = user == null ? Context.current() : CallerContext.of(user);
     context.run(callback);
   }
 

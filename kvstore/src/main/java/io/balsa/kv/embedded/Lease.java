@@ -6,7 +6,6 @@ import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseRevokeResponse;
-import io.balsa.kv.request.UnaryResponseFuture;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;

@@ -9,7 +9,6 @@ import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.WatchCreateRequest;
-import io.balsa.kv.request.UnaryResponseFuture;
 import io.balsa.raft.model.Bytes;
 import io.grpc.Channel;
 import io.netty.util.concurrent.DefaultThreadFactory;

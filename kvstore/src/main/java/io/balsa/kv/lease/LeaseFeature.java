@@ -5,6 +5,7 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ public final class LeaseFeature implements Feature {
   private final Lessor lessor;
   private final LeaseService service;
 
-  public LeaseFeature(MemberContext context) {
+  public LeaseFeature(MemberContext context, PeerCalls peers) {
     this.config = LeaseConfig.of(context.electionTimeout());
     this.lessor =
         new Lessor(context.replica(), context.state().leases(), config, System::nanoTime, thread);
@@ -32,13 +33,14 @@ public final class LeaseFeature implements Feature {
                 lessor,
                 context.state().leases(),
                 () -> context.state().events().currentRevision(),
-                context.leaderChannel()::current,
+                peers,
                 thread,
                 context.reads(),
                 context.memory().responses(),
                 limit,
                 context.state()::auth),
             config);
+    context.replica().addListener(status -> service.onLeaderChange());
   }
 
   /** Grants a lease on behalf of a user. Called by other services of this member, such as the Lock service. */
@@ -59,11 +61,12 @@ public final class LeaseFeature implements Feature {
 
   @Override
   public List<ServerServiceDefinition> services() {
-    return List.of(service.definition());
+    return List.of(service.bindService());
   }
 
   @Override
   public void start() {
+    service.servePeers();
     thread.startTicking(lessor, config.tick());
   }
 

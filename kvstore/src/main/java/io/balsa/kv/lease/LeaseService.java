@@ -19,12 +19,12 @@ import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.request.UnaryResponseFuture;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.ForwardedCall;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ResponseMemory;
@@ -33,13 +33,9 @@ import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.rows.LeaseRecord;
-import io.grpc.Channel;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -75,7 +71,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       Lessor lessor,
       LeaseView leases,
       LongSupplier currentRevision,
-      Supplier<? extends Optional<? extends Channel>> leaderChannel,
+      PeerCalls peers,
       LeaseThread thread,
       ReadPool reads,
       MemoryBudget responses,
@@ -94,12 +90,18 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     this.auth = parts.auth();
     this.forwarder =
         new LeaderForwarder(
-            parts.leaderChannel(), parts.thread(), config.requestTimeout(), System::nanoTime);
+            parts.peers(), router.replica(), parts.thread(), config.requestTimeout());
   }
 
-  /** Returns the service with the interceptor that recognizes calls forwarded by other members. */
-  public ServerServiceDefinition definition() {
-    return ServerInterceptors.intercept(this, new ForwardedCall());
+  /** Answers the calls that other members forward to this one. The node must be open. */
+  void servePeers() {
+    forwarder.serve(PeerMethod.RENEW_LEASE, this::renewLocally);
+    forwarder.serve(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally);
+  }
+
+  /** Must be called after each leader change. */
+  void onLeaderChange() {
+    forwarder.onLeaderChange();
   }
 
   @Override
@@ -180,14 +182,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   }
 
   private CompletableFuture<LeaseKeepAliveResponse> keepAlive(LeaseKeepAliveRequest request) {
-    LeaseKeepAliveResponse.Builder response =
-        LeaseKeepAliveResponse.newBuilder().setHeader(header()).setID(request.getID());
-    Caller caller = CallerContext.caller();
+    ResponseHeader header = header();
     return forwarder
-        .call(
-            () -> renew(request.getID(), caller),
-            leader -> renewThroughLeader(leader, request).thenApply(LeaseKeepAliveResponse::getTTL))
-        .thenApply(ttl -> response.setTTL(ttl).build());
+        .call(PeerMethod.RENEW_LEASE, this::renewLocally, request, CallerContext.caller())
+        .thenApply(response -> response.toBuilder().setHeader(header).build());
+  }
+
+  private CompletableFuture<LeaseKeepAliveResponse> renewLocally(
+      LeaseKeepAliveRequest request, @Nullable Caller caller) {
+    long id = request.getID();
+    return renew(id, caller)
+        .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
   }
 
   /** Like revoking a lease, renewing it requires write access to all its keys. */
@@ -214,47 +219,44 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         });
   }
 
-  private CompletableFuture<LeaseKeepAliveResponse> renewThroughLeader(
-      Channel leader, LeaseKeepAliveRequest request) {
-    UnaryResponseFuture<LeaseKeepAliveResponse> response = new UnaryResponseFuture<>();
-    StreamObserver<LeaseKeepAliveRequest> requests =
-        LeaseGrpc.newStub(leader)
-            .withDeadlineAfter(config.requestTimeout())
-            .leaseKeepAlive(response);
-    requests.onNext(request);
-    requests.onCompleted();
-    return response.future();
-  }
-
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
+    Caller caller = CallerContext.caller();
     ResponseMemory memory = ResponseMemory.ofCall(responses);
     memory.reply(
         observer,
         forwarder
-            .call(() -> timeToLive(request, memory), leader -> queryLeader(leader, request))
+            .call(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, request, caller)
+            .thenCompose(
+                ttl ->
+                    request.getKeys() && ttl.getTTL() >= 0
+                        ? withKeys(ttl, caller, memory)
+                        : CompletableFuture.completedFuture(ttl))
             .thenApply(response -> response.toBuilder().setHeader(header()).build()));
   }
 
-  private CompletableFuture<LeaseTimeToLiveResponse> timeToLive(
-      LeaseTimeToLiveRequest request, ResponseMemory memory) {
-    long id = request.getID();
-    Caller caller = CallerContext.caller();
+  private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveLocally(
+      LeaseTimeToLiveRequest request, @Nullable Caller caller) {
     LeaseTimeToLiveResponse.Builder response =
-        LeaseTimeToLiveResponse.newBuilder().setID(id).setTTL(-1);
+        LeaseTimeToLiveResponse.newBuilder().setID(request.getID()).setTTL(-1);
     return lessor
-        .timeToLive(id)
-        .thenCompose(
+        .timeToLive(request.getID())
+        .thenApply(
             ttl -> {
+              var unused = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
               ttl.ifPresent(
                   t -> response.setTTL(t.remainingSeconds()).setGrantedTTL(t.grantedSeconds()));
-              return ttl.isPresent() && request.getKeys()
-                  ? read(
-                      memory,
-                      result -> response.addAllKeys(readableKeys(id, caller, result)).build())
-                  : CompletableFuture.completedFuture(response.build());
+              return response.build();
             });
+  }
+
+  /** Adds the keys from this member's state, so that responses between members stay small. */
+  private CompletableFuture<LeaseTimeToLiveResponse> withKeys(
+      LeaseTimeToLiveResponse ttl, @Nullable Caller caller, ResponseMemory memory) {
+    Function<ResultMemory, LeaseTimeToLiveResponse> query =
+        result -> ttl.toBuilder().addAllKeys(readableKeys(ttl.getID(), caller, result)).build();
+    return router.readBarrier().thenCompose(passed -> read(memory, query));
   }
 
   private List<ByteString> readableKeys(long lease, @Nullable Caller caller, ResultMemory memory) {
@@ -268,15 +270,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     CompletableFuture<T> response = new CompletableFuture<>();
     memory.read(reads, ClientId.ofCaller(), response, query);
     return response;
-  }
-
-  private CompletableFuture<LeaseTimeToLiveResponse> queryLeader(
-      Channel leader, LeaseTimeToLiveRequest request) {
-    UnaryResponseFuture<LeaseTimeToLiveResponse> response = new UnaryResponseFuture<>();
-    LeaseGrpc.newStub(leader)
-        .withDeadlineAfter(config.requestTimeout())
-        .leaseTimeToLive(request, response);
-    return response.future();
   }
 
   @Override

@@ -1,18 +1,19 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.members.PeerPortClient;
+import com.google.protobuf.Empty;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.kv.proto.peer.StateHashes;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.MemberDirectory;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.model.DataCorruptionException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,10 +40,9 @@ public final class ConsistencyChecker implements AutoCloseable {
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final MemberId self;
-  private final long clusterId;
   private final KvStateMachine state;
   private final MemberDirectory members;
-  private final PeerPortClient peerPorts;
+  private final PeerCalls peers;
   private final BiConsumer<MemberId, Duration> roundTrips;
   private final RequestRouter router;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
@@ -58,14 +58,18 @@ public final class ConsistencyChecker implements AutoCloseable {
 
   /** @param roundTrips receives the round-trip time of each successful request to another member */
   ConsistencyChecker(
-      MemberContext context, PeerPortClient peerPorts, BiConsumer<MemberId, Duration> roundTrips) {
+      MemberContext context, PeerCalls peers, BiConsumer<MemberId, Duration> roundTrips) {
     this.self = context.self();
-    this.clusterId = context.clusterId();
     this.state = context.state();
     this.members = context.members();
-    this.peerPorts = peerPorts;
+    this.peers = peers;
     this.roundTrips = roundTrips;
     this.router = context.router();
+    peers.serve(
+        PeerMethod.STATE_HASHES,
+        (request, caller) ->
+            CompletableFuture.completedFuture(
+                StateHashes.newBuilder().putAllHashes(state.stateHashes()).build()));
   }
 
   public void start(Duration pause) {
@@ -90,24 +94,15 @@ public final class ConsistencyChecker implements AutoCloseable {
   private void compare() {
     List<Member> voters =
         members.members().stream().filter(member -> !member.getIsLearner()).toList();
-    List<CompletableFuture<MembersResponse>> requests = new ArrayList<>();
-    for (Member voter : voters) {
-      if (voter.getID() != self.value() && voter.getPeerURLsCount() > 0) {
-        MemberId peer = new MemberId(voter.getID());
-        requests.add(
-            peerPorts.stateHashes(
-                URI.create(voter.getPeerURLs(0)),
-                RESPONSE_TIMEOUT,
-                roundTrip -> roundTrips.accept(peer, roundTrip)));
-      }
-    }
+    List<CompletableFuture<StateHashes>> requests =
+        voters.stream()
+            .filter(voter -> voter.getID() != self.value())
+            .map(voter -> request(new MemberId(voter.getID())))
+            .toList();
     List<Map<Long, Long>> stateHashes = new ArrayList<>();
-    for (CompletableFuture<MembersResponse> answer : requests) {
+    for (CompletableFuture<StateHashes> answer : requests) {
       try {
-        MembersResponse response = answer.join();
-        if (response.getClusterId() == clusterId) {
-          stateHashes.add(response.getStateHashes().getHashesMap());
-        }
+        stateHashes.add(answer.join().getHashesMap());
       } catch (CompletionException e) {
         log.debug("a member didn't return its state hashes", e);
       }
@@ -116,6 +111,22 @@ public final class ConsistencyChecker implements AutoCloseable {
     // This member's hashes are read last, so that they cover the entries that were applied while
     // the other members responded.
     handle(StateHashComparison.of(state.stateHashes(), stateHashes, voters.size(), isVoter));
+  }
+
+  private CompletableFuture<StateHashes> request(MemberId peer) {
+    long startNanos = System.nanoTime();
+    return peers
+        .call(
+            peer.toNodeId(),
+            PeerMethod.STATE_HASHES,
+            Empty.getDefaultInstance(),
+            null,
+            RESPONSE_TIMEOUT)
+        .thenApply(
+            hashes -> {
+              roundTrips.accept(peer, Duration.ofNanos(System.nanoTime() - startNanos));
+              return hashes;
+            });
   }
 
   private void handle(StateHashComparison comparison) {

@@ -1,14 +1,17 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.members.PeerPortClient;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.raft.model.DataCorruptionException;
-import java.net.URI;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -27,9 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class InitialDataCheck {
   private static final Logger log = LoggerFactory.getLogger(InitialDataCheck.class);
 
-  /** The timeout for a member's first response, which shows that the member is running. */
-  private static final Duration CONTACT_TIMEOUT = Duration.ofSeconds(2);
-
   /** The timeout for a running member's checksum. The member must read all its data to compute the checksum. */
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
@@ -47,13 +47,34 @@ public final class InitialDataCheck {
 
   private InitialDataCheck() {}
 
+  /** Answers the checks of the other members. */
+  static void serve(KvStateMachine state, PeerCalls peers) {
+    // A single thread, because a hash reads all data. Several would delay the reads of clients.
+    ReadPool thread = new ReadPool("kv-peer-hash", 1);
+    peers.serve(
+        PeerMethod.DATA_HASH,
+        (request, caller) -> {
+          CompletableFuture<HashKVResponse> response = new CompletableFuture<>();
+          thread.read(response, () -> responseOf(state.hashKv(request.getRevision())));
+          return response;
+        });
+  }
+
+  private static HashKVResponse responseOf(HashKv hash) {
+    return HashKVResponse.newBuilder()
+        .setHash(hash.hash())
+        .setCompactRevision(hash.compactedRevision())
+        .build();
+  }
+
   /**
-   * Blocks until the other members have responded, half a minute at most. Members that don't respond are ignored.
+   * Blocks until the other members have responded, half a minute at most. Members that don't respond are ignored. The
+   * transport must be running, and the node must not be open yet, so that damaged data never reaches other members.
    *
    * @throws DataCorruptionException if a majority agrees on data that differs from this member's
    * @throws StartupException if it is unknown which data is correct
    */
-  public static void run(MemberContext member, PeerPortClient peerPorts) {
+  public static void run(MemberContext member, PeerCalls peers) {
     log.info("comparing all data with the other members before serving requests");
     HashKv own = member.state().hashKv(0);
     if (own.hashRevision() <= FIRST_REVISION) {
@@ -61,7 +82,7 @@ public final class InitialDataCheck {
     }
     List<Member> voters =
         member.members().members().stream().filter(other -> !other.getIsLearner()).toList();
-    Map<String, HashKVResponse> others = hashes(member, peerPorts, voters, own.hashRevision());
+    Map<String, HashKVResponse> others = hashes(member, peers, voters, own.hashRevision());
     String details =
         "revision "
             + own.hashRevision()
@@ -84,33 +105,25 @@ public final class InitialDataCheck {
   }
 
   private static Map<String, HashKVResponse> hashes(
-      MemberContext member, PeerPortClient peerPorts, List<Member> voters, long revision) {
-    Map<String, CompletableFuture<MembersResponse>> requests = new TreeMap<>();
+      MemberContext member, PeerCalls peers, List<Member> voters, long revision) {
+    HashKVRequest query = HashKVRequest.newBuilder().setRevision(revision).build();
+    Map<String, CompletableFuture<HashKVResponse>> requests = new TreeMap<>();
     for (Member voter : voters) {
-      if (voter.getID() != member.self().value() && voter.getPeerURLsCount() > 0) {
-        String url = voter.getPeerURLs(0);
-        URI peer = URI.create(url);
+      MemberId id = new MemberId(voter.getID());
+      if (!id.equals(member.self())) {
         requests.put(
-            url,
-            peerPorts
-                .stateHashes(peer, CONTACT_TIMEOUT, roundTrip -> {})
-                .thenCompose(running -> peerPorts.dataHash(peer, revision, READ_TIMEOUT)));
+            id.toString(),
+            peers.call(id.toNodeId(), PeerMethod.DATA_HASH, query, null, READ_TIMEOUT));
       }
     }
     Map<String, HashKVResponse> hashes = new TreeMap<>();
     requests.forEach(
-        (url, request) -> {
+        (id, request) -> {
           try {
-            MembersResponse response = request.join();
-            if (response.getClusterId() == member.clusterId() && response.hasDataHash()) {
-              hashes.put(url, response.getDataHash());
-            } else {
-              log.info(
-                  "skipping {} in the data comparison: it is in another cluster or runs a version with another checksum",
-                  url);
-            }
+            hashes.put(id, request.join());
           } catch (CompletionException e) {
-            log.info("skipping {} in the data comparison: {}", url, String.valueOf(e.getCause()));
+            log.info(
+                "skipping member {} in the data comparison: {}", id, String.valueOf(e.getCause()));
           }
         });
     return hashes;

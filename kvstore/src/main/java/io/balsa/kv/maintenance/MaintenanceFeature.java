@@ -1,9 +1,9 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
@@ -29,12 +29,13 @@ public final class MaintenanceFeature implements Feature {
   public MaintenanceFeature(
       MemberContext context,
       QuotaEnforcer quota,
-      PeerPortClient peerPorts,
+      PeerCalls peers,
       Duration comparisonPause,
       BiConsumer<MemberId, Duration> roundTrips) {
     this.quota = quota;
     this.comparisonPause = comparisonPause;
-    this.checker = new ConsistencyChecker(context, peerPorts, roundTrips);
+    this.checker = new ConsistencyChecker(context, peers, roundTrips);
+    InitialDataCheck.serve(context.state(), peers);
     this.standby = new StandbyService(context.router());
     this.service =
         new MaintenanceService(context.router(), context.state(), quota, context::isLearner);

@@ -22,26 +22,19 @@ import io.balsa.kv.proto.command.MemberPromote;
 import io.balsa.kv.proto.command.MemberRemove;
 import io.balsa.kv.proto.command.MemberUpdate;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.UnaryResponseFuture;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.ForwardedCall;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.members.MemberRules;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.grpc.Channel;
-import io.grpc.ManagedChannel;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -78,11 +71,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.reconciler = reconciler;
     this.peers = peers;
     this.rules = rules;
-  }
-
-  /** Returns the service with the interceptor that detects forwarded calls. */
-  public ServerServiceDefinition definition() {
-    return ServerInterceptors.intercept(this, new ForwardedCall());
   }
 
   @Override
@@ -192,20 +180,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                     .build());
   }
 
-  /** Forwards the request to the leader, because only the leader knows the learner's progress. */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
     NodeStatus status = context.router().replica().status();
-    Optional<ManagedChannel> leader =
-        status.isLeader() || ForwardedCall.isForwarded()
-            ? Optional.empty()
-            : context.leaderChannel().current();
-    UnaryReply.send(
-        observer,
-        leader.isPresent()
-            ? forwardToLeader(leader.get(), request)
-            : checked(() -> promote(request.getID(), status)));
+    UnaryReply.send(observer, checked(() -> promote(request.getID(), status)));
   }
 
   private CompletableFuture<MemberPromoteResponse> promote(long id, NodeStatus status) {
@@ -233,15 +212,6 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                     .setHeader(header())
                     .addAllMembers(members())
                     .build());
-  }
-
-  private CompletableFuture<MemberPromoteResponse> forwardToLeader(
-      Channel leader, MemberPromoteRequest request) {
-    UnaryResponseFuture<MemberPromoteResponse> answer = new UnaryResponseFuture<>();
-    ClusterGrpc.newStub(ForwardedCall.marking(leader, CallerContext.credentials()))
-        .withDeadlineAfter(2 * rules.timeout.toMillis(), TimeUnit.MILLISECONDS)
-        .memberPromote(request, answer);
-    return answer.future().thenApply(response -> response.toBuilder().setHeader(header()).build());
   }
 
   /** Changes the member list, then waits until Raft's membership meets the condition. */

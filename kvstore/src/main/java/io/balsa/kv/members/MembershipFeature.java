@@ -1,9 +1,7 @@
 package io.balsa.kv.members;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.raft.transport.netty.NettyTransport;
@@ -15,7 +13,6 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +29,6 @@ public final class MembershipFeature implements Feature {
    * The settings of this member's peer port, and the client for the other members' peer ports.
    * @param tls empty if this member has no certificate for connections to other members
    * @param verifiesAddresses whether the certificate of a connecting member must be valid for the member's IP address
-   * @param certificateHash see {@link PeerPortService}
    */
   public record PeerPort(
       URI listen,
@@ -40,12 +36,11 @@ public final class MembershipFeature implements Feature {
       long sendQueueBytes,
       Optional<TlsContexts> tls,
       boolean verifiesAddresses,
-      PeerPortClient client,
-      Supplier<ByteString> certificateHash) {}
+      PeerPortClient client) {}
 
   public MembershipFeature(
       MemberContext context, ClusterMembers members, PeerPort port, ClusterService.Rules rules) {
-    this.peerPort = new PeerPortService(context, members, port.certificateHash());
+    this.peerPort = new PeerPortService(context, members);
     PeerEncryption encryption = new PeerEncryption(port.tls().isPresent());
     this.transport = transport(context, port, encryption, peerPort);
     TransportPeers peers =
@@ -66,6 +61,7 @@ public final class MembershipFeature implements Feature {
             .bind(MemberUrls.address(port.listen()))
             .reusePort(port.reusePort())
             .outboundBytesMax(port.sendQueueBytes())
+            .livenessTimeout(context.livenessTimeout())
             .unknownPeerHandler(service);
     if (port.tls().isPresent()) {
       // A member with an http URL also accepts TLS, because its URL in the member list may already
@@ -105,11 +101,6 @@ public final class MembershipFeature implements Feature {
     return transport;
   }
 
-  /** Sets the source of the details that other members request from this one. */
-  public void setDetails(Supplier<MemberDetails> source) {
-    peerPort.setDetails(source);
-  }
-
   public CompletableFuture<Void> removed() {
     return reconciler.removed();
   }
@@ -121,7 +112,7 @@ public final class MembershipFeature implements Feature {
 
   @Override
   public List<ServerServiceDefinition> services() {
-    return List.of(service.definition());
+    return List.of(service.bindService());
   }
 
   @Override

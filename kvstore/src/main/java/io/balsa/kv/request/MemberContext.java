@@ -23,7 +23,6 @@ public record MemberContext(
     MemberDirectory members,
     NodeReplica replica,
     RequestRouter router,
-    LeaderChannel leaderChannel,
     ReadPool reads,
     ListPacer pacer,
     ClientMemory memory,
@@ -41,6 +40,11 @@ public record MemberContext(
    */
   public void requireRoot(@Nullable Caller caller) {
     Permissions.of(state.auth(), caller).requireRoot();
+  }
+
+  /** How long a connection to a peer may be silent. The minimum tolerates pauses under short election timeouts. */
+  public Duration livenessTimeout() {
+    return Duration.ofMillis(Math.max(2_000, 3 * electionTimeout.toMillis()));
   }
 
   public boolean hasLeader() {

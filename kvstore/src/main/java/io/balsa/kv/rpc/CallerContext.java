@@ -2,7 +2,6 @@ package io.balsa.kv.rpc;
 
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
-import io.grpc.CallCredentials;
 import io.grpc.Context;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallerContext {
   private static final Context.Key<Caller> CALLER = Context.key("caller");
-  private static final Context.Key<CallCredentials> CREDENTIALS = Context.key("credentials");
 
   private CallerContext() {}
 
@@ -28,12 +26,7 @@ public final class CallerContext {
     return caller == null ? KvCommand.newBuilder() : KvCommand.newBuilder().setCaller(caller);
   }
 
-  /** Returns the credentials for forwarding the current call to another member; null if there are none. */
-  public static @Nullable CallCredentials credentials() {
-    return CREDENTIALS.get();
-  }
-
-  public static Context of(Caller caller, CallCredentials credentials) {
-    return Context.current().withValues(CALLER, caller, CREDENTIALS, credentials);
+  public static Context of(Caller caller) {
+    return Context.current().withValue(CALLER, caller);
   }
 }

@@ -6,6 +6,7 @@ import io.balsa.kv.model.ResponseTooLargeException;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.transport.netty.RequestFailedException;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -47,6 +48,13 @@ public final class GrpcErrors {
     }
     if (cause instanceof NodeStoppedException) {
       return of(KvError.SERVER_STOPPED);
+    }
+    if (cause instanceof RequestFailedException failed) {
+      String outcome = failed.isOutcomeUnknown() ? "its outcome is unknown" : "it had no effect";
+      return Status.UNAVAILABLE
+          .withDescription(
+              "etcdserver: can't forward the request (" + failed.getMessage() + "); " + outcome)
+          .asRuntimeException();
     }
     if (cause instanceof StatusRuntimeException status) {
       return status;

@@ -18,7 +18,6 @@ import io.balsa.kv.maintenance.InitialDataCheck;
 import io.balsa.kv.maintenance.MaintenanceFeature;
 import io.balsa.kv.maintenance.QuotaEnforcer;
 import io.balsa.kv.members.ClusterMembers;
-import io.balsa.kv.members.LeaderCertificateVerifier;
 import io.balsa.kv.members.MembershipFeature;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
@@ -26,9 +25,9 @@ import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.Feature;
-import io.balsa.kv.request.LeaderChannel;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.NodeReplica;
+import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.ReadinessGate;
 import io.balsa.kv.request.RequestRouter;
@@ -53,7 +52,6 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.LogStore;
-import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -78,6 +76,7 @@ final class LocalMember {
   private final ClusterMembers members;
   private final MemberContext context;
   private final MembershipFeature membership;
+  private final PeerCalls peers;
   private final AuthFeature auth;
   private final PrefixQuotas prefixQuotas;
   private final RateLimiter rateLimiter;
@@ -119,31 +118,29 @@ final class LocalMember {
     this.requireLeader = requireLeader(replica);
     PrefixTraffic traffic = new PrefixTraffic(config.metrics().prefixes());
     QuotaEnforcer quota = quota(state, router, directory, traffic);
-    PeerPortClient peerPorts = new PeerPortClient(tls.toPeers());
-    TlsContexts toLeader = tls.toLeader(new LeaderCertificateVerifier(members, peerPorts));
     ReadPool reads = readPool(resources);
     this.prefixQuotas = prefixQuotas(state, reads, resources);
     // The store's quota comes last, because it counts each command that it admits.
     RequestRouter admitting = router.withAdmission(prefixQuotas.and(quota::refusal));
-    this.context = context(state, replica, admitting, toLeader, traffic, reads, resources);
+    this.context = context(state, replica, admitting, traffic, reads);
     // Features are created before the Raft host and must be closed before it.
     ResourceStack raft = new ResourceStack();
     resources.add("Raft", raft::close);
     resources.add("the request router", router::close);
 
     // Features are created before the node, so that they observe every applied entry.
-    this.membership = membership(tls, peerPorts);
+    this.membership = membership(tls);
     raft.add("the peer transport", membership.transport()::close);
+    this.peers = new PeerCalls(membership.transport());
     SlowApplyLog timedState = new SlowApplyLog(state, config.slowLimits());
     this.metrics = metrics(timedState);
     this.auth = new AuthFeature(context, config.auth());
     this.rateLimiter = new RateLimiter(config.quotas(), memory.rejections());
-    LeaseFeature leases = new LeaseFeature(context);
+    LeaseFeature leases = new LeaseFeature(context, peers);
     WatchFeature watches =
         new WatchFeature(context, components.events(state), config.watch(), auth.interceptor());
     AdminFeature admin =
-        new AdminFeature(context, timers, peerPorts, watches, leases, config.quotaBytes());
-    membership.setDetails(admin::details);
+        new AdminFeature(context, timers, peers, watches, leases, config.quotaBytes());
     metrics.addDetails(admin::details);
     RequestValidator validator = new RequestValidator(config.txnOpsMax());
     this.features =
@@ -152,16 +149,13 @@ final class LocalMember {
             auth,
             leases,
             watches,
-            maintenance(quota, peerPorts, components),
+            maintenance(quota, components),
             new AutoCompactor(context, config.autoCompaction()),
             new KeyFeature(context, validator),
             new LockFeature(context, validator, leases, watches),
             admin);
     features.forEach(feature -> resources.add(feature.name(), feature::close));
     this.tracing = startTracing(resources);
-    if (config.consistency().atStart()) {
-      InitialDataCheck.run(context, peerPorts);
-    }
 
     this.node = openNode(components, directory, timedState, raft);
     replica.attach(node);
@@ -177,6 +171,9 @@ final class LocalMember {
     RaftHost host = startHost(directory, openLog(components, directory.log()));
     raft.add("the Raft host", host::close);
     directory.recordLogLocation();
+    if (config.consistency().atStart()) {
+      InitialDataCheck.run(context, peers);
+    }
     return host.openGroup(GroupId.DEFAULT, state, initialVoters());
   }
 
@@ -211,11 +208,10 @@ final class LocalMember {
     return quotas;
   }
 
-  private MaintenanceFeature maintenance(
-      QuotaEnforcer quota, PeerPortClient peerPorts, MemberComponents components) {
-    PeerMetrics peers = metrics.addPeers(membership.transport(), self.member());
+  private MaintenanceFeature maintenance(QuotaEnforcer quota, MemberComponents components) {
+    PeerMetrics network = metrics.addPeers(membership.transport(), self.member());
     return new MaintenanceFeature(
-        context, quota, peerPorts, consistencyPause(config, components), peers::onRoundTrip);
+        context, quota, peers, consistencyPause(config, components), network::onRoundTrip);
   }
 
   private RequireLeaderInterceptor requireLeader(NodeReplica replica) {
@@ -226,7 +222,7 @@ final class LocalMember {
     return interceptor;
   }
 
-  private MembershipFeature membership(MemberTls tls, PeerPortClient peerPorts) {
+  private MembershipFeature membership(MemberTls tls) {
     MembershipFeature.PeerPort port =
         new MembershipFeature.PeerPort(
             config.urls().listenPeer().get(0),
@@ -234,8 +230,7 @@ final class LocalMember {
             config.memory().bytes(Part.SEND_QUEUES),
             tls.peerPort(),
             config.peerTls().verifiesAddresses(),
-            peerPorts,
-            tls::clientCertificateHash);
+            new PeerPortClient(tls.toPeers()));
     return new MembershipFeature(context, members, port, config.memberRules());
   }
 
@@ -290,13 +285,8 @@ final class LocalMember {
       KvStateMachine state,
       NodeReplica replica,
       RequestRouter router,
-      TlsContexts toLeader,
       PrefixTraffic traffic,
-      ReadPool reads,
-      ResourceStack resources) {
-    LeaderChannel leaderChannel = new LeaderChannel(self.member(), replica, members, toLeader);
-    resources.add("the channel to the leader", leaderChannel::close);
-    replica.addListener(status -> leaderChannel.disconnectFromFormerLeader());
+      ReadPool reads) {
     replica.addListener(router::onStatus);
     state.limitResponses(memory.responses()::spare);
     if (traffic.isEnabled()) {
@@ -311,7 +301,6 @@ final class LocalMember {
         members,
         replica,
         router,
-        leaderChannel,
         reads,
         pacer,
         memory,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseGrpc;
@@ -18,6 +19,7 @@ import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ReadPool;
@@ -25,6 +27,9 @@ import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.testkit.contract.RecordingInbound;
+import io.balsa.raft.transport.netty.NettyTransport;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -34,12 +39,13 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +63,10 @@ class LeaseServiceTest {
           Duration.ofMinutes(5),
           1000);
 
+  // Each replica considers itself member 1, and member 2 the leader unless it leads itself.
+  private static final NodeId FOLLOWER_ID = new MemberId(1).toNodeId();
+  private static final NodeId LEADER_ID = new MemberId(2).toNodeId();
+
   private final KvStateMachine state =
       KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
   private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
@@ -64,8 +74,8 @@ class LeaseServiceTest {
   private final ReadPool reads = new ReadPool("test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory);
-  private final Member leader = new Member("leader");
-  private final Member follower = new Member("follower");
+  private final Member leader = new Member("leader", LEADER_ID);
+  private final Member follower = new Member("follower", FOLLOWER_ID);
 
   /** A member with its gRPC server and a channel to it. */
   private final class Member {
@@ -79,24 +89,28 @@ class LeaseServiceTest {
     final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, System::nanoTime, thread);
     final ManagedChannel channel;
     final Server server;
-    volatile Optional<ManagedChannel> toLeader = Optional.empty();
+    final NettyTransport transport;
+    final LeaseService service;
 
-    Member(String name) {
-      LeaseService service =
+    Member(String name, NodeId id) {
+      transport = NettyTransport.builder(id).bind(new InetSocketAddress("127.0.0.1", 0)).build();
+      transport.start(new RecordingInbound());
+      service =
           new LeaseService(
               new LeaseService.Parts(
                   router,
                   lessor,
                   state.leases(),
                   () -> state.events().currentRevision(),
-                  () -> toLeader,
+                  new PeerCalls(transport),
                   thread,
                   reads,
                   MemoryBudget.UNLIMITED,
                   limit,
                   state::auth),
               CONFIG);
-      server = InProcessServerBuilder.forName(name).addService(service.definition()).build();
+      service.servePeers();
+      server = InProcessServerBuilder.forName(name).addService(service).build();
       channel = InProcessChannelBuilder.forName(name).build();
       try {
         server.start();
@@ -112,12 +126,14 @@ class LeaseServiceTest {
     void setLeader(boolean isLeader) {
       replica.setLeader(isLeader);
       lessor.onStatus(replica.status());
+      service.onLeaderChange();
     }
 
     void close() {
       channel.shutdownNow();
       server.shutdownNow();
       router.close();
+      transport.close();
     }
   }
 
@@ -126,7 +142,8 @@ class LeaseServiceTest {
     state.addListener(leader.lessor);
     state.addListener(limit);
     leader.setLeader(true);
-    follower.toLeader = Optional.of(leader.channel);
+    leader.transport.setPeer(FOLLOWER_ID, follower.transport.localAddress().orElseThrow());
+    follower.transport.setPeer(LEADER_ID, leader.transport.localAddress().orElseThrow());
   }
 
   @AfterEach
@@ -298,7 +315,6 @@ class LeaseServiceTest {
   void renewalIsRetriedUntilLeaderIsElected() throws Exception {
     var unused = leader.stub().leaseGrant(grant(7, 100));
     leader.setLeader(false);
-    follower.toLeader = Optional.empty();
     CompletableFuture<List<LeaseKeepAliveResponse>> renewal =
         CompletableFuture.supplyAsync(
             () -> {
@@ -315,6 +331,22 @@ class LeaseServiceTest {
   }
 
   @Test
+  void callDoesNotWaitForFormerLeader() throws Exception {
+    var unused = leader.stub().leaseGrant(grant(7, 100));
+    leader.replica.holdBarriers(true);
+    var answer =
+        LeaseGrpc.newFutureStub(follower.channel)
+            .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(7).build());
+    while (leader.replica.heldBarriers() == 0 && !answer.isDone()) {
+      LockSupport.parkNanos(1_000_000);
+    }
+    log.term++;
+    state.addListener(follower.lessor);
+    follower.setLeader(true);
+    assertThat(answer.get(20, TimeUnit.SECONDS).getGrantedTTL()).isEqualTo(100);
+  }
+
+  @Test
   void callToUnresponsiveLeaderTimesOut() {
     leader.replica.holdBarriers(true);
     assertFails(
@@ -326,7 +358,6 @@ class LeaseServiceTest {
   @Test
   void callIsForwardedOnlyOnce() {
     leader.setLeader(false);
-    leader.toLeader = Optional.of(follower.channel);
     assertFails(
         () -> {
           try {

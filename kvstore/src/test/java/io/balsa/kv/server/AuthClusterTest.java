@@ -225,7 +225,7 @@ final class AuthClusterTest {
   }
 
   @Test
-  void followerForwardsLeaseRequestsWithUsersToken() throws Exception {
+  void followerForwardsLeaseRequestsWithTheirUser() throws Exception {
     Client root = enableAuth();
     int follower = (cluster.leader() + 1) % 3;
     Client ada = at(follower, "ada");

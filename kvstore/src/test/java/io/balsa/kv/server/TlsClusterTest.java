@@ -146,9 +146,8 @@ final class TlsClusterTest {
             event -> event.getFormattedMessage().replaceAll(" \\(serial.*?\\)|, valid.*", ""))
         .containsOnly(
             "using TLS certificate CN=member,O=test for clients",
-            "using TLS certificate CN=peer,O=test for peers",
-            "using TLS certificate CN=member,O=test for requests to the leader")
-        .hasSize(3 * cluster.size());
+            "using TLS certificate CN=peer,O=test for peers")
+        .hasSize(2 * cluster.size());
   }
 
   @Test
@@ -184,8 +183,7 @@ final class TlsClusterTest {
       assertThat(user.as("root").kv().put(put("secret", "x")).hasHeader()).isTrue();
       assertDenied(
           KvError.INVALID_AUTH_TOKEN, () -> user.withToken("invalid").kv().range(get("ada/1")));
-      // The follower forwards these calls to the leader, which sees only the follower's
-      // certificate.
+      // The follower forwards these calls to the leader, together with the user.
       long lease =
           user.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
       assertThat(

@@ -11,7 +11,7 @@ import java.util.Optional;
  * etcd's flags for TLS on one port. The flags of the peer port have the prefix {@code peer-}. Immutable.
  *
  * @param certificate the certificate that this member presents; empty without TLS, and for a self-signed certificate
- * @param clientCertificate another certificate for connections that this member opens
+ * @param clientCertificate another certificate for connections that this member opens to its peers
  * @param trustedCa the CA certificates for verifying the other side; empty for those of the Java runtime
  * @param requiresClientCertificate whether the other side of an inbound connection must present a certificate
  * @param allowedNames the accepted common names in certificates; empty for no restriction
@@ -59,6 +59,7 @@ public record TlsFlags(
 
   private static TlsFlags of(
       Flags flags, String prefix, String crlFlag, String namesFlag, String hostsFlag) {
+    boolean isPeerPort = prefix.equals("peer-");
     List<String> names = flags.list(namesFlag);
     List<String> hosts = flags.list(hostsFlag);
     if (!names.isEmpty() && !hosts.isEmpty()) {
@@ -87,7 +88,9 @@ public record TlsFlags(
     }
     return new TlsFlags(
         certificate,
-        keyFiles(flags, prefix + "client-cert-file", prefix + "client-key-file"),
+        isPeerPort
+            ? keyFiles(flags, "peer-client-cert-file", "peer-client-key-file")
+            : Optional.empty(),
         trustedCa,
         flags.given(crlFlag).map(Path::of),
         clientAuth || trustedCa.isPresent(), // As in etcd, each of the two flags is sufficient.
@@ -95,7 +98,7 @@ public record TlsFlags(
         (int) ServerConfig.number(flags, "self-signed-cert-validity", 1, YEARS_MAX),
         names,
         hosts,
-        prefix.equals("peer-") && !flags.isOn("peer-skip-client-san-verification"),
+        isPeerPort && !flags.isOn("peer-skip-client-san-verification"),
         versionMin,
         versionMax,
         cipherSuites(flags, versionMin));
@@ -152,13 +155,6 @@ public record TlsFlags(
     clientCertificate.ifPresent(own -> settings.clientCertificate(own.certificate(), own.key()));
     trustedCa.ifPresent(settings::trustedAuthorities);
     revocations.ifPresent(settings::revocationList);
-    return settings;
-  }
-
-  /** Returns the settings for connections that this member opens. */
-  public TlsSettings.Builder outboundSettings() {
-    TlsSettings.Builder settings = settings();
-    clientCertificate.ifPresent(own -> settings.certificate(own.certificate(), own.key()));
     return settings;
   }
 }

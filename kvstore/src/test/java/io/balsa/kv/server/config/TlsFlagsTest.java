@@ -77,7 +77,7 @@ final class TlsFlagsTest {
       value = {
         "--cert-file=c | --cert-file also needs --key-file",
         "--peer-key-file=k | --peer-key-file also needs --peer-cert-file",
-        "--client-cert-file=c | --client-cert-file also needs --client-key-file",
+        "--peer-client-cert-file=c | --peer-client-cert-file also needs --peer-client-key-file",
         "--cert-file=c --key-file=k --client-cert-auth | also needs --trusted-ca-file",
         "--auto-tls --client-cert-auth | set --cert-file and --key-file instead",
         "--peer-auto-tls --peer-trusted-ca-file=ca | set --peer-cert-file and --peer-key-file instead",

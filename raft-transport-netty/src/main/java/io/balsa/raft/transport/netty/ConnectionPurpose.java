@@ -2,12 +2,14 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.transport.netty.wire.WireFormatException;
 
-/** The purpose of a connection. Snapshots have a separate connection, so that heartbeats never wait behind them. */
+/** The purpose of a connection. Each purpose has its own connection, so that none waits behind the data of another. */
 enum ConnectionPurpose {
   /** Carries all messages except snapshot chunks. Opened when the transport starts, and reopened after a loss. */
   MESSAGES(1),
   /** Carries snapshot chunks. Opened when the first snapshot chunk is sent. */
-  BULK(2);
+  BULK(2),
+  /** Carries the application's requests and their responses. Opened when the first request is sent. */
+  REQUESTS(3);
 
   private final int code;
 
@@ -23,6 +25,7 @@ enum ConnectionPurpose {
     return switch (code) {
       case 1 -> MESSAGES;
       case 2 -> BULK;
+      case 3 -> REQUESTS;
       default -> throw new WireFormatException("unknown connection purpose code " + code);
     };
   }

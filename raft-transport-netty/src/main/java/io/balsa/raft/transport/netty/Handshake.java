@@ -1,6 +1,5 @@
 package io.balsa.raft.transport.netty;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
@@ -29,7 +28,8 @@ import java.util.function.Predicate;
  *     │              endpoints of members         │
  *     │◄──────────────────────────────────────────┤
  *     │ check: if wrong, close                    │
- *     ├─ messages ───────────────────────────────►│
+ *     ├─ messages or requests, pings ────────────►│
+ *     │◄──────────────────────── responses, pings ┤
  * </pre>
  *
  * <p>The handshake matters when addresses are reassigned: a container that gets the address of another cluster's member
@@ -37,7 +37,7 @@ import java.util.function.Predicate;
  */
 record Handshake(NodeId self, long clusterId) {
   static final int MAGIC = 0x42414C53; // "BALS"
-  static final int PROTOCOL_VERSION = 1;
+  static final int PROTOCOL_VERSION = 2;
 
   /** The maximum size of a frame's body until the handshake is complete, except for {@link HelloAnswer}. */
   static final int BODY_BYTES_MAX = 1024;
@@ -109,58 +109,37 @@ record Handshake(NodeId self, long clusterId) {
   }
 
   static Bytes readQuestion(Frame frame) throws WireFormatException {
-    requireType(frame, FrameType.QUESTION);
-    try {
-      Question question = Question.parseFrom(frame.body());
-      requireMagic(question.getMagic());
-      if (question.getProtocolVersion() != PROTOCOL_VERSION) {
-        throw new WireFormatException(
-            "a query has the unsupported protocol version "
-                + Integer.toUnsignedString(question.getProtocolVersion()));
-      }
-      return PayloadBytes.fromWire(question.getQuestion());
-    } catch (InvalidProtocolBufferException e) {
-      throw new WireFormatException("a query isn't valid protobuf: " + e.getMessage(), e);
+    Question question = frame.parse(FrameType.QUESTION, Question.parser());
+    requireMagic(question.getMagic());
+    if (question.getProtocolVersion() != PROTOCOL_VERSION) {
+      throw new WireFormatException(
+          "a query has the unsupported protocol version "
+              + Integer.toUnsignedString(question.getProtocolVersion()));
     }
+    return PayloadBytes.fromWire(question.getQuestion());
   }
 
   /** @throws WireFormatException if the frame isn't a valid answer, or if the answer reports a failure */
   static Bytes readQueryAnswer(Frame frame) throws WireFormatException {
-    requireType(frame, FrameType.QUESTION_ANSWER);
-    try {
-      QuestionAnswer answer = QuestionAnswer.parseFrom(frame.body());
-      requireMagic(answer.getMagic());
-      return switch (answer.getResultCase()) {
-        case ANSWER -> PayloadBytes.fromWire(answer.getAnswer());
-        case FAILURE ->
-            throw new WireFormatException("no answer: " + printable(answer.getFailure()));
-        case RESULT_NOT_SET -> throw new WireFormatException("an answer without content");
-      };
-    } catch (InvalidProtocolBufferException e) {
-      throw new WireFormatException("an answer isn't valid protobuf: " + e.getMessage(), e);
-    }
+    QuestionAnswer answer = frame.parse(FrameType.QUESTION_ANSWER, QuestionAnswer.parser());
+    requireMagic(answer.getMagic());
+    return switch (answer.getResultCase()) {
+      case ANSWER -> PayloadBytes.fromWire(answer.getAnswer());
+      case FAILURE -> throw new WireFormatException("no answer: " + printable(answer.getFailure()));
+      case RESULT_NOT_SET -> throw new WireFormatException("an answer without content");
+    };
   }
 
   static Hello readHello(Frame frame) throws WireFormatException {
-    requireType(frame, FrameType.HELLO);
-    try {
-      Hello hello = Hello.parseFrom(frame.body());
-      requireMagic(hello.getMagic());
-      return hello;
-    } catch (InvalidProtocolBufferException e) {
-      throw new WireFormatException("a hello isn't valid protobuf: " + e.getMessage(), e);
-    }
+    Hello hello = frame.parse(FrameType.HELLO, Hello.parser());
+    requireMagic(hello.getMagic());
+    return hello;
   }
 
   static HelloAnswer readAnswer(Frame frame) throws WireFormatException {
-    requireType(frame, FrameType.HELLO_ANSWER);
-    try {
-      HelloAnswer answer = HelloAnswer.parseFrom(frame.body());
-      requireMagic(answer.getMagic());
-      return answer;
-    } catch (InvalidProtocolBufferException e) {
-      throw new WireFormatException("an answer isn't valid protobuf: " + e.getMessage(), e);
-    }
+    HelloAnswer answer = frame.parse(FrameType.HELLO_ANSWER, HelloAnswer.parser());
+    requireMagic(answer.getMagic());
+    return answer;
   }
 
   /**
@@ -230,12 +209,6 @@ record Handshake(NodeId self, long clusterId) {
     return Optional.of(new HandshakeRefusal(reason, got + " instead of " + wanted));
   }
 
-  private static void requireType(Frame frame, FrameType wanted) throws WireFormatException {
-    if (frame.type() != wanted) {
-      throw new WireFormatException("a frame of type " + frame.type() + " before the handshake");
-    }
-  }
-
   private static void requireMagic(int magic) throws WireFormatException {
     if (magic != MAGIC) {
       throw new WireFormatException("wrong magic number " + Integer.toHexString(magic));
@@ -251,7 +224,7 @@ record Handshake(NodeId self, long clusterId) {
   }
 
   /** Makes text from an unverified host safe for the log: one line of limited length. */
-  private static String printable(String text) {
+  static String printable(String text) {
     String line = text.replaceAll("[^\\x20-\\x7e]", "?");
     return line.substring(0, Math.min(line.length(), REFUSAL_TEXT_MAX));
   }

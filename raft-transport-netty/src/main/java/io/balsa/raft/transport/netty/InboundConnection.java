@@ -14,6 +14,7 @@ import io.balsa.raft.transport.netty.wire.WireFormatException;
 import io.balsa.raft.transport.netty.wire.proto.Hello;
 import io.balsa.raft.transport.netty.wire.proto.HelloAnswer;
 import io.balsa.raft.transport.netty.wire.proto.QuestionAnswer;
+import io.balsa.raft.transport.netty.wire.proto.WireRequest;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -26,13 +27,14 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An inbound TCP connection, which carries messages after the handshake. Runs on the channel's event loop. */
+/** An inbound TCP connection, which carries messages or requests after the handshake. Runs on the channel's event loop. */
 final class InboundConnection extends ChannelInboundHandlerAdapter {
   private enum State {
     HANDSHAKE,
@@ -57,7 +59,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   /** Set once the handshake is accepted. */
   private @Nullable Admission admission;
 
-  private record Admission(Caller caller, PeerCounters counters) {}
+  private record Admission(Caller caller, PeerCounters counters, InboundRequests requests) {}
 
   InboundConnection(Acceptor acceptor, ConnectionSettings settings, FrameDecoder frames) {
     this.acceptor = acceptor;
@@ -95,7 +97,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       case HANDSHAKE -> verifyAddress(context, frame);
       case VERIFYING, ANSWERING ->
           throw new WireFormatException("a host sent a second frame before the first was answered");
-      case ADMITTED -> onFrame(frame);
+      case ADMITTED -> onFrame(frame, Objects.requireNonNull(admission));
       case DONE -> log.trace("ignored a frame from {}", context.channel().remoteAddress());
     }
   }
@@ -166,8 +168,18 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     enter(State.ADMITTED);
-    admission = new Admission(caller, counters.get());
-    frames.limitBodiesTo(settings.config().frameBytesMax());
+    admission =
+        new Admission(
+            caller,
+            counters.get(),
+            new InboundRequests(context.channel(), caller.node(), settings.deliveries()));
+    frames.limitBodiesTo(
+        caller.purpose() == ConnectionPurpose.REQUESTS
+            ? OutboundRequests.FRAME_BYTES_MAX
+            : settings.config().frameBytesMax());
+    int millis = hello.getLivenessTimeoutMillis();
+    Duration timeout = millis > 0 ? Duration.ofMillis(millis) : settings.config().livenessTimeout();
+    context.pipeline().addFirst(new LivenessMonitor(timeout, false));
     answer(context, settings.handshake().accept(settings.endpoints().toSend()))
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
@@ -220,13 +232,14 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void onFrame(Frame frame) throws WireFormatException {
-    if (frame.type() != FrameType.MESSAGES || admission == null) {
-      throw new WireFormatException("a frame of type " + frame.type() + " after the handshake");
+  private void onFrame(Frame frame, Admission from) throws WireFormatException {
+    if (frame.type() == FrameType.MESSAGES) {
+      List<GroupMessage> messages = MessageCodec.decode(frame.body());
+      from.counters.received(messages.size(), frame.sizeBytes());
+      settings.deliveries().messages(from.caller.node(), messages);
+    } else if (frame.type() != FrameType.PING) {
+      from.requests.onRequest(frame.parse(FrameType.REQUEST, WireRequest.parser()));
     }
-    List<GroupMessage> messages = MessageCodec.decode(frame.body());
-    admission.counters.received(messages.size(), frame.sizeBytes());
-    settings.deliveries().messages(admission.caller.node(), messages);
   }
 
   @Override

@@ -1,19 +1,37 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport.Inbound;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Delivers messages to the host while the transport is started. Logs the host's exceptions. Thread-safe. */
+/** Delivers messages and requests to the host while the transport is started. Logs the host's exceptions. Thread-safe. */
 final class InboundDelivery {
   private static final Logger log = LoggerFactory.getLogger(InboundDelivery.class);
 
   private volatile @Nullable Inbound inbound;
+  private volatile RequestHandler requestHandler =
+      (from, request) -> {
+        throw new UnsupportedOperationException("the peer has no request handler");
+      };
+
+  void setRequestHandler(RequestHandler handler) {
+    requestHandler = handler;
+  }
+
+  CompletableFuture<Bytes> request(NodeId from, Bytes request) {
+    try {
+      return requestHandler.handle(from, request);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
 
   void open(Inbound host) {
     inbound = host;

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A transport over TCP, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens two connections to every
- * peer: one for messages and one for snapshots.
+ * A transport over TCP, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens up to three connections
+ * to every peer: for messages, for snapshots, and for the application's {@linkplain #request requests}.
  *
  * <p>Thread-safe. A single I/O thread serves all connections and delivers messages to the host, unless
  * {@link NettyTransportBuilder#ioThreads} is set. {@link #start} throws {@link InvalidConfigException} if the transport
@@ -230,8 +230,8 @@ public final class NettyTransport implements Transport {
   }
 
   /**
-   * Returns whether the outbound message connection to the peer is open. With epoll, TCP timeouts close the connection
-   * to an unreachable peer within seconds.
+   * Returns whether the outbound message connection to the peer is open. The connection to an unreachable peer is
+   * closed after {@link NettyTransportBuilder#livenessTimeout}.
    */
   public boolean isConnected(NodeId id) {
     @Nullable Peer peer = peers.get(id);
@@ -243,14 +243,39 @@ public final class NettyTransport implements Transport {
     return Optional.ofNullable(peers.get(id)).flatMap(Peer::connectionAge);
   }
 
+  /** Sets the handler for the peers' {@linkplain #request requests}. Without a handler, their requests fail. */
+  public void setRequestHandler(RequestHandler handler) {
+    settings.deliveries().setRequestHandler(handler);
+  }
+
   /**
-   * Sends a query to any host, which needn't be a peer, over a separate connection. The host answers through
+   * Sends a request to a peer's {@link RequestHandler}, at most once. Never blocks. Requests have their own standing
+   * connection, so they neither delay Raft's messages nor wait for them. Up to 4,096 requests of together 8 MiB can be
+   * in flight to each peer.
+   *
+   * @param request at most {@link RequestHandler#BYTES_MAX} bytes
+   * @return the response. Fails with a {@link RequestFailedException} after the timeout, and earlier if a limit is
+   *     exceeded, the peer is unreachable, the connection is lost or the handler fails. The future completes on an I/O
+   *     thread, so its callbacks must not block
+   */
+  public CompletableFuture<Bytes> request(NodeId to, Bytes request, Duration timeout) {
+    if (state != State.STARTED) {
+      return OutboundRequests.notSent("the transport isn't running");
+    }
+    @Nullable Peer peer = peers.get(to);
+    return peer == null
+        ? OutboundRequests.notSent(to + " isn't a peer")
+        : peer.request(request, timeout);
+  }
+
+  /**
+   * Sends a query from a process that isn't a peer, over a new connection. The host answers through
    * {@link UnknownPeerHandler#answer}. The future fails with an {@link java.io.IOException} if no answer arrives in
    * time.
    *
    * @param tls empty for a connection without encryption
    */
-  public static CompletableFuture<PeerAnswer> query(
+  public static CompletableFuture<Bytes> query(
       InetSocketAddress host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     return PeerQueryConnection.ask(host, question, timeout, tls);
   }

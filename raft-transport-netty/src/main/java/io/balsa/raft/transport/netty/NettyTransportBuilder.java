@@ -22,6 +22,7 @@ public final class NettyTransportBuilder {
   private long outboundBytesMax = NettyTransportConfig.OUTBOUND_BYTES_DEFAULT;
   private Duration connectTimeout = Duration.ofSeconds(2);
   private Duration handshakeTimeout = Duration.ofSeconds(3);
+  private Duration livenessTimeout = Duration.ofSeconds(5);
   private int ioThreads = 1;
   private boolean reusePort;
   private SocketTypes sockets = SocketTypes.best();
@@ -98,6 +99,16 @@ public final class NettyTransportBuilder {
   /** Limits the time from the TCP connection to the end of the handshake. Default 3 s. */
   public NettyTransportBuilder handshakeTimeout(Duration timeout) {
     handshakeTimeout = timeout;
+    return this;
+  }
+
+  /**
+   * Sets how long a connection may be silent before it is replaced. The hosts exchange pings on idle connections, and a
+   * slow connection isn't silent as long as bytes arrive. Choose a few election timeouts. Each connection uses the
+   * timeout of the host that opened it, so the hosts needn't agree. Default 5 s.
+   */
+  public NettyTransportBuilder livenessTimeout(Duration timeout) {
+    livenessTimeout = timeout;
     return this;
   }
 
@@ -191,6 +202,7 @@ public final class NettyTransportBuilder {
             outboundBytesMax,
             connectTimeout,
             handshakeTimeout,
+            livenessTimeout,
             ioThreads,
             reusePort);
     return new NettyTransport(config, peers, sockets, resolver, unknownPeers, security());

@@ -14,6 +14,7 @@ record NettyTransportConfig(
     long outboundBytesMax,
     Duration connectTimeout,
     Duration handshakeTimeout,
+    Duration livenessTimeout,
     int ioThreads,
     boolean reusePort) {
   static final int FRAME_BYTES_DEFAULT = 64 << 20;
@@ -29,6 +30,7 @@ record NettyTransportConfig(
     require(outboundBytesMax > 0, "outboundBytesMax must be positive, not " + outboundBytesMax);
     positive(connectTimeout, "connectTimeout");
     positive(handshakeTimeout, "handshakeTimeout");
+    positive(livenessTimeout, "livenessTimeout");
   }
 
   private static void inRange(int value, int least, int most, String name) {

@@ -3,9 +3,11 @@ package io.balsa.raft.transport.netty;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.balsa.raft.transport.netty.wire.Frame;
+import io.balsa.raft.transport.netty.wire.FrameDecoder;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
 import io.balsa.raft.transport.netty.wire.WireFormatException;
+import io.balsa.raft.transport.netty.wire.proto.WireResponse;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -27,6 +29,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
 
   private final PeerConnection owner;
   private final ConnectionSettings settings;
+  private final FrameDecoder frames;
   private boolean answered;
 
   /** The first failure, which is the cause of any later ones. */
@@ -34,14 +37,18 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
 
   private @Nullable ScheduledFuture<?> deadline;
 
-  OutboundConnection(PeerConnection owner, ConnectionSettings settings) {
+  OutboundConnection(PeerConnection owner, ConnectionSettings settings, FrameDecoder frames) {
     this.owner = owner;
     this.settings = settings;
+    this.frames = frames;
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    var hello = settings.handshake().hello(owner.peer(), owner.purpose());
+    var hello =
+        settings.handshake().hello(owner.peer(), owner.purpose()).toBuilder()
+            .setLivenessTimeoutMillis((int) settings.config().livenessTimeout().toMillis())
+            .build();
     context
         .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.HELLO, hello))
         .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
@@ -61,11 +68,14 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
     if (closedBecause != null) {
       return; // for example, because the host isn't the expected peer
     }
+    Frame frame = (Frame) message;
     if (answered) {
-      throw new WireFormatException(
-          "the peer sent data on a connection on which only this host may send");
+      if (frame.type() != FrameType.PING) {
+        owner.onResponse(frame.parse(FrameType.RESPONSE, WireResponse.parser()));
+      }
+      return;
     }
-    var answer = Handshake.readAnswer((Frame) message);
+    var answer = Handshake.readAnswer(frame);
     Optional<HandshakeRefusal> refusal = settings.handshake().checkAnswer(answer, owner.peer());
     answered = true;
     cancelDeadline();
@@ -77,6 +87,8 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
       }
       ConnectionPipeline.close(context);
     } else {
+      frames.limitBodiesTo(OutboundRequests.FRAME_BYTES_MAX);
+      context.pipeline().addFirst(new LivenessMonitor(settings.config().livenessTimeout(), true));
       owner.onAccepted(context.channel());
       settings.endpoints().receive(owner.peer(), answer.getEndpointsMap());
     }

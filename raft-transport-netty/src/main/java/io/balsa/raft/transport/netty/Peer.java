@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetAddress;
@@ -9,13 +10,15 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
-/** A peer with its two outbound connections. Thread-safe. */
+/** A peer with its outbound connections. Thread-safe. */
 final class Peer {
   private final PeerCounters counters;
   private volatile InetSocketAddress address;
   private final PeerConnection messages;
   private final PeerConnection bulk;
+  private final PeerConnection requests;
 
   /** The peer's id, first address and counters. */
   record Target(NodeId id, InetSocketAddress address, PeerCounters counters) {}
@@ -25,6 +28,7 @@ final class Peer {
     address = target.address;
     messages = new PeerConnection(target, ConnectionPurpose.MESSAGES, settings, loops.next());
     bulk = new PeerConnection(target, ConnectionPurpose.BULK, settings, loops.next());
+    requests = new PeerConnection(target, ConnectionPurpose.REQUESTS, settings, loops.next());
   }
 
   InetSocketAddress address() {
@@ -36,6 +40,7 @@ final class Peer {
     address = newAddress;
     messages.moveTo(newAddress);
     bulk.moveTo(newAddress);
+    requests.moveTo(newAddress);
   }
 
   /** Returns whether the latest connection attempt used this IP address. */
@@ -73,6 +78,7 @@ final class Peer {
   void retryNow() {
     messages.retryNow();
     bulk.retryNow();
+    requests.retryNow();
   }
 
   void send(List<GroupMessage> batch) {
@@ -87,6 +93,10 @@ final class Peer {
     bulk.send(batch.stream().filter(Peer::isBulk).toList());
   }
 
+  CompletableFuture<Bytes> request(Bytes request, Duration timeout) {
+    return requests.request(request, timeout);
+  }
+
   private static boolean isBulk(GroupMessage message) {
     return message.message() instanceof Message.InstallSnapshotRequest;
   }
@@ -94,5 +104,6 @@ final class Peer {
   void close() {
     messages.close();
     bulk.close();
+    requests.close();
   }
 }

@@ -1,9 +1,11 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
+import io.balsa.raft.transport.netty.wire.proto.WireResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -16,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The outbound connection to a peer for one purpose. A lost connection is reopened: for the messages of a member
- * immediately or after a delay, for snapshots and former members when the next message is sent. {@link #open},
- * {@link #reopenWhenLost}, {@link #send}, {@link #moveTo}, {@link #retryNow} and {@link #close} are thread-safe;
+ * immediately or after a delay, otherwise when there is something to send. {@link #open}, {@link #reopenWhenLost},
+ * {@link #send}, {@link #request}, {@link #moveTo}, {@link #retryNow} and {@link #close} are thread-safe;
  * everything else runs on the event loop. No method throws or blocks.
  */
 final class PeerConnection {
@@ -64,6 +67,7 @@ final class PeerConnection {
   private final PeerCounters counters;
   private final EventLoop loop;
   private final SendQueue queue;
+  private final OutboundRequests requests;
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   // Used by the event loop only.
@@ -73,6 +77,9 @@ final class PeerConnection {
 
   /** Whether a lost connection is reopened even if there is no message to send. */
   private boolean reopensWhenLost;
+
+  /** Why requests fail in the states BACKING_OFF and CLOSED. */
+  private String downBecause = "";
 
   private @Nullable Channel channel;
   private @Nullable ScheduledFuture<?> retry;
@@ -100,6 +107,7 @@ final class PeerConnection {
     this.settings = settings;
     this.events = new PeerConnectionLog(settings.config().self(), peer, purpose);
     this.loop = loop;
+    this.requests = new OutboundRequests(loop);
     this.reopensWhenLost = purpose == ConnectionPurpose.MESSAGES;
     NettyTransportConfig config = settings.config();
     queue =
@@ -185,11 +193,19 @@ final class PeerConnection {
     }
   }
 
+  CompletableFuture<Bytes> request(Bytes request, Duration timeout) {
+    return requests.add(request, timeout, this::drain);
+  }
+
+  void onResponse(WireResponse response) {
+    requests.onResponse(response);
+  }
+
   void close() {
     runOnLoop(
         () -> {
           state = State.CLOSED;
-          queue.dropAll();
+          dropAll("the peer was removed, or the transport was closed");
           cancelRetry();
           if (channel != null) {
             ConnectionPipeline.close(channel);
@@ -211,8 +227,14 @@ final class PeerConnection {
       case IDLE -> connect();
       case CONNECTING -> log.trace("{}: queueing messages until the connection is open", peer);
       case READY -> write();
-      case BACKING_OFF, CLOSED -> queue.dropAll();
+      case BACKING_OFF, CLOSED -> dropAll(downBecause);
     }
+  }
+
+  private void dropAll(String because) {
+    downBecause = because;
+    queue.dropAll();
+    requests.failAll(because);
   }
 
   private void write() {
@@ -220,6 +242,7 @@ final class PeerConnection {
     if (ready == null) {
       return;
     }
+    requests.writeTo(ready);
     boolean written = false;
     while (ready.isWritable()) {
       Optional<SendQueue.Batch> batch = queue.nextBatch();
@@ -281,7 +304,7 @@ final class PeerConnection {
                     settings.security().outbound(peer, address),
                     frames -> {
                       frames.limitBodiesTo(Handshake.ANSWER_BYTES_MAX);
-                      return new OutboundConnection(this, settings);
+                      return new OutboundConnection(this, settings, frames);
                     }))
             .connect(target);
     channel = attempt.channel();
@@ -305,7 +328,7 @@ final class PeerConnection {
     } else {
       events.failed(address, failure, isMember);
     }
-    backOff();
+    backOff(failure.text());
     if (hasStopped) {
       settings.deliveries().peerUnreachable(peer);
     }
@@ -330,8 +353,9 @@ final class PeerConnection {
       return;
     }
     lossUnconfirmed = false;
-    events.failed(address, ConnectionFailure.ofRefusal(refusal), isMember);
-    backOff();
+    ConnectionFailure failure = ConnectionFailure.ofRefusal(refusal);
+    events.failed(address, failure, isMember);
+    backOff(failure.text());
     if (refusal.reason() == HandshakeRefusal.Reason.REMOVED) {
       settings.unknownPeers().onRemoved(peer);
     }
@@ -352,19 +376,19 @@ final class PeerConnection {
       // The peer's process may be terminating. The next attempt shows whether the process still
       // listens.
       events.failed(address, ConnectionFailure.ofHandshake(because), isMember);
-      backOff();
+      backOff(because);
     } else if (state == State.READY) {
       events.lost(because);
-      onLost();
+      onLost("connection lost: " + because);
     }
   }
 
-  private void onLost() {
+  private void onLost(String because) {
     queue.limitTo(waitingBytesMax());
     lossUnconfirmed = reopensWhenLost;
     boolean proven = System.nanoTime() - readySinceNanos >= PROVEN_NANOS;
     if (!proven) {
-      backOff();
+      backOff(because);
       return;
     }
     backoff.reset();
@@ -373,14 +397,14 @@ final class PeerConnection {
     } else {
       state = State.IDLE;
       events.ended();
-      queue.dropAll();
+      dropAll(because);
     }
   }
 
-  private void backOff() {
+  private void backOff(String because) {
     state = State.BACKING_OFF;
     channel = null;
-    queue.dropAll();
+    dropAll(because);
     cancelRetry();
     retry = loop.schedule(this::onBackoffElapsed, backoff.nextDelayNanos(), TimeUnit.NANOSECONDS);
   }

@@ -31,8 +31,8 @@ final class PeerConnectionLog {
   void connected(InetSocketAddress address) {
     problem.onSuccess();
     String at = Endpoint.format(address);
-    if (purpose == ConnectionPurpose.BULK) {
-      log.debug("{}: opened a connection for snapshots to peer {} at {}", self, peer, at);
+    if (purpose != ConnectionPurpose.MESSAGES) {
+      log.debug("{}: opened the {} connection to peer {} at {}", self, purpose, peer, at);
     } else if (lostBecause == null) {
       log.info("{}: connected to peer {} at {}", self, peer, at);
     } else {
@@ -49,8 +49,8 @@ final class PeerConnectionLog {
 
   /** Logs the end of a connection that isn't opened again unless there are messages to send. */
   void ended() {
-    if (purpose == ConnectionPurpose.BULK) {
-      log.debug("{}: the connection for snapshots to peer {} has ended", self, peer);
+    if (purpose != ConnectionPurpose.MESSAGES) {
+      log.debug("{}: the {} connection to peer {} has ended", self, purpose, peer);
     } else {
       log.info("{}: disconnected from {}, which is no longer a member", self, peer);
     }
@@ -72,7 +72,9 @@ final class PeerConnectionLog {
   void failed(InetSocketAddress address, ConnectionFailure failure, boolean isMember) {
     Level level = problem.onFailure(failure.text(), failure.patience(), System.nanoTime());
     String at = Endpoint.format(address);
-    if (lostBecause != null && !isMember) {
+    if (purpose == ConnectionPurpose.REQUESTS) { // The caller receives the reason.
+      log.debug("{}: can't send requests to peer {} at {}: {}", self, peer, at, failure.text());
+    } else if (lostBecause != null && !isMember) {
       ended();
     } else if (level == Level.WARN && isMember) {
       long seconds = problem.seconds();

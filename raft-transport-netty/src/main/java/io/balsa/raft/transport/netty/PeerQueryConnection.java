@@ -29,22 +29,19 @@ import java.util.concurrent.TimeUnit;
 /** A TCP connection for a single query. Each query has its own event loop, which is shut down when the query ends. */
 final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
   private final Bytes question;
-  private final CompletableFuture<PeerAnswer> answer;
-
-  /** When the connection was ready for the question. Used by the event loop only. */
-  private long readyNanos;
+  private final CompletableFuture<Bytes> answer;
 
   private PeerQueryConnection(
-      Bytes question, CompletableFuture<PeerAnswer> answer, FrameDecoder frames) {
+      Bytes question, CompletableFuture<Bytes> answer, FrameDecoder frames) {
     this.question = question;
     this.answer = answer;
     frames.limitBodiesTo(UnknownPeerHandler.ANSWER_BYTES_MAX);
   }
 
   /** See {@link NettyTransport#query}. */
-  static CompletableFuture<PeerAnswer> ask(
+  static CompletableFuture<Bytes> ask(
       InetSocketAddress host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
-    CompletableFuture<PeerAnswer> answer = new CompletableFuture<>();
+    CompletableFuture<Bytes> answer = new CompletableFuture<>();
     SocketTypes sockets = SocketTypes.best();
     EventLoopGroup loops = sockets.eventLoops(1, new DefaultThreadFactory("balsa-question", true));
     AddressLookup addresses = new AddressLookup("balsa-lookup-question", InetAddress::getByName);
@@ -90,7 +87,6 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    readyNanos = System.nanoTime();
     context
         .writeAndFlush(
             FrameLayout.frame(context.alloc(), FrameType.QUESTION, Handshake.question(question)))
@@ -100,17 +96,13 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message)
       throws WireFormatException {
-    Duration roundTrip = Duration.ofNanos(System.nanoTime() - readyNanos);
-    answer.complete(new PeerAnswer(Handshake.readQueryAnswer((Frame) message), roundTrip));
+    answer.complete(Handshake.readQueryAnswer((Frame) message));
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof SslHandshakeCompletionEvent handshake) {
-      readyNanos = System.nanoTime(); // The question waits for the end of the TLS handshake.
-      if (!handshake.isSuccess()) {
-        fail(TlsFailures.describe(handshake.cause()), handshake.cause());
-      }
+    if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+      fail(TlsFailures.describe(handshake.cause()), handshake.cause());
     }
   }
 

@@ -27,14 +27,6 @@ enum SocketTypes {
   EPOLL,
   NIO;
 
-  /**
-   * Linux closes a connection if sent data isn't acknowledged for this long. Without the limit, a connection could stay
-   * silent for up to two minutes after a long partition, because TCP doubles the interval between retransmissions.
-   */
-  private static final int UNACKNOWLEDGED_MILLIS_MAX = 5_000;
-
-  private static final int KEEPALIVE_SECONDS = 2;
-  private static final int KEEPALIVE_PROBES = 3;
   private static final int ACCEPT_BACKLOG = 1024;
 
   /**
@@ -71,16 +63,9 @@ enum SocketTypes {
             .disableResolver()
             .option(ChannelOption.ALLOCATOR, ALLOCATOR)
             .option(ChannelOption.TCP_NODELAY, true)
-            .option(ChannelOption.SO_KEEPALIVE, true)
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK);
     return switch (this) {
-      case EPOLL ->
-          bootstrap
-              .channel(EpollSocketChannel.class)
-              .option(EpollChannelOption.TCP_USER_TIMEOUT, UNACKNOWLEDGED_MILLIS_MAX)
-              .option(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS)
-              .option(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_SECONDS)
-              .option(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
+      case EPOLL -> bootstrap.channel(EpollSocketChannel.class);
       case NIO -> bootstrap.channel(NioSocketChannel.class);
     };
   }
@@ -93,8 +78,7 @@ enum SocketTypes {
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, ACCEPT_BACKLOG)
             .childOption(ChannelOption.ALLOCATOR, ALLOCATOR)
-            .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.SO_KEEPALIVE, true);
+            .childOption(ChannelOption.TCP_NODELAY, true);
     if (reusePort) {
       ChannelOption<Boolean> option =
           switch (this) {
@@ -104,12 +88,7 @@ enum SocketTypes {
       bootstrap.option(option, true);
     }
     return switch (this) {
-      case EPOLL ->
-          bootstrap
-              .channel(EpollServerSocketChannel.class)
-              .childOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS)
-              .childOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_SECONDS)
-              .childOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
+      case EPOLL -> bootstrap.channel(EpollServerSocketChannel.class);
       case NIO -> bootstrap.channel(NioServerSocketChannel.class);
     };
   }

@@ -93,9 +93,9 @@ final class HandshakeTest {
   @Test
   void anotherProtocolVersionIsRefused() throws Exception {
     assertRefused(
-        hello().setProtocolVersion(2),
+        hello().setProtocolVersion(1),
         HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-        "protocol version 2 instead of 1");
+        "protocol version 1 instead of 2");
   }
 
   @Test

@@ -37,6 +37,7 @@ final class QueryTimeoutTest {
               NettyTransportConfig.OUTBOUND_BYTES_DEFAULT,
               HANDSHAKE_TIMEOUT,
               HANDSHAKE_TIMEOUT,
+              HANDSHAKE_TIMEOUT,
               1,
               false),
           SocketTypes.NIO,

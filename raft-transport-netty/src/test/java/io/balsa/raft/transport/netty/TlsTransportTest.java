@@ -187,7 +187,7 @@ final class TlsTransportTest {
             builder(B).tls(tls("b")).verifyClientAddresses(true).unknownPeerHandler(echo),
             inbound());
     InetSocketAddress address = b.localAddress().orElseThrow();
-    assertThat(query(address, Optional.of(tls("a"))).content()).isEqualTo(Bytes.utf8("q"));
+    assertThat(query(address, Optional.of(tls("a")))).isEqualTo(Bytes.utf8("q"));
 
     assertThatThrownBy(() -> query(address, Optional.empty()))
         .hasCauseInstanceOf(IOException.class);
@@ -197,7 +197,7 @@ final class TlsTransportTest {
         .hasMessageContaining("isn't among the trusted CAs");
   }
 
-  private static PeerAnswer query(InetSocketAddress address, Optional<TlsContexts> tls)
+  private static Bytes query(InetSocketAddress address, Optional<TlsContexts> tls)
       throws Exception {
     Duration timeout = Duration.ofSeconds(DEADLINE_SECONDS);
     return NettyTransport.query(address, Bytes.utf8("q"), timeout, tls).get();

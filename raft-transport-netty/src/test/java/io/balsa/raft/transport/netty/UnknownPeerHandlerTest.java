@@ -138,8 +138,7 @@ final class UnknownPeerHandlerTest {
 
   private static Bytes ask(NettyTransport host, Bytes question) throws Exception {
     return NettyTransport.query(addressOf(host), question, PATIENCE, Optional.empty())
-        .get(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS)
-        .content();
+        .get(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS);
   }
 
   private static InetSocketAddress addressOf(NettyTransport host) {

@@ -168,9 +168,7 @@ final class TlsContextFactory {
     SslContextBuilder builder = SslContextBuilder.forClient().endpointIdentificationAlgorithm(null);
     identity.ifPresent(
         own -> builder.keyManager(own.key, own.chain.toArray(X509Certificate[]::new)));
-    if (settings.serverVerifier.isPresent()) {
-      builder.trustManager(settings.serverVerifier.get());
-    } else if (settings.anyServerTrusted) {
+    if (settings.anyServerTrusted) {
       builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
     } else {
       builder.trustManager(verifier());

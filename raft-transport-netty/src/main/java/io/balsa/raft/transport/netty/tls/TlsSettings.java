@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** The immutable settings of a {@link ReloadingTls}; see the {@link Builder}. All files are in PEM format. */
@@ -26,7 +25,6 @@ public final class TlsSettings {
   final boolean clientCertificateRequired;
   final boolean hostNamesVerified;
   final boolean anyServerTrusted;
-  final Optional<X509ExtendedTrustManager> serverVerifier;
   final Set<String> allowedCommonNames;
   final Set<String> allowedHostNames;
   final TlsVersion versionMin;
@@ -45,7 +43,6 @@ public final class TlsSettings {
     clientCertificateRequired = builder.clientCertificateRequired;
     hostNamesVerified = builder.hostNamesVerified;
     anyServerTrusted = builder.anyServerTrusted;
-    serverVerifier = Optional.ofNullable(builder.serverVerifier);
     allowedCommonNames = Set.copyOf(builder.allowedCommonNames);
     allowedHostNames = Set.copyOf(builder.allowedHostNames);
     versionMin = builder.versionMin;
@@ -81,7 +78,6 @@ public final class TlsSettings {
     private boolean clientCertificateRequired = true;
     private boolean hostNamesVerified = true;
     private boolean anyServerTrusted;
-    private @Nullable X509ExtendedTrustManager serverVerifier;
     private Set<String> allowedCommonNames = Set.of();
     private Set<String> allowedHostNames = Set.of();
     private TlsVersion versionMin = TlsVersion.TLS_1_2;
@@ -145,15 +141,6 @@ public final class TlsSettings {
     /** Sets whether outbound connections accept every certificate. This is insecure. Default false. */
     public Builder trustAnyServer(boolean trusted) {
       anyServerTrusted = trusted;
-      return this;
-    }
-
-    /**
-     * Sets the verifier for the certificates of servers. All other settings for server certificates are then ignored.
-     * The verifier may block if the connections use an executor for TLS.
-     */
-    public Builder verifyServersBy(X509ExtendedTrustManager verifier) {
-      serverVerifier = verifier;
       return this;
     }
 

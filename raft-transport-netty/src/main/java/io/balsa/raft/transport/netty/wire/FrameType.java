@@ -11,7 +11,13 @@ public enum FrameType {
   /** {@code Question}: a query. It needs no handshake, and is the only frame that the asking host sends. */
   QUESTION(4),
   /** {@code QuestionAnswer}: the response to a query. */
-  QUESTION_ANSWER(5);
+  QUESTION_ANSWER(5),
+  /** {@code Ping}: sent in both directions after the handshake. */
+  PING(6),
+  /** {@code WireRequest}: a request of the application. */
+  REQUEST(7),
+  /** {@code WireResponse}: the response, on the connection of its request. */
+  RESPONSE(8);
 
   private final int code;
 
@@ -30,6 +36,9 @@ public enum FrameType {
       case 3 -> MESSAGES;
       case 4 -> QUESTION;
       case 5 -> QUESTION_ANSWER;
+      case 6 -> PING;
+      case 7 -> REQUEST;
+      case 8 -> RESPONSE;
       default -> throw new WireFormatException("unknown frame type code " + code);
     };
   }

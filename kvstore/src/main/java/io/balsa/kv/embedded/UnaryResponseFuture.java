@@ -1,14 +1,14 @@
-package io.balsa.kv.request;
+package io.balsa.kv.embedded;
 
 import io.balsa.kv.model.KvError;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
 /** Converts the response of a unary call into a future. */
-public final class UnaryResponseFuture<T> implements StreamObserver<T> {
+final class UnaryResponseFuture<T> implements StreamObserver<T> {
   private final CompletableFuture<T> future = new CompletableFuture<>();
 
-  public CompletableFuture<T> future() {
+  CompletableFuture<T> future() {
     return future;
   }
 

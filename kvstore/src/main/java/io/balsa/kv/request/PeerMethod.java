@@ -1,0 +1,45 @@
+package io.balsa.kv.request;
+
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.balsa.kv.proto.HashKVRequest;
+import io.balsa.kv.proto.HashKVResponse;
+import io.balsa.kv.proto.LeaseKeepAliveRequest;
+import io.balsa.kv.proto.LeaseKeepAliveResponse;
+import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.LeaseTimeToLiveResponse;
+import io.balsa.kv.proto.MoveLeaderRequest;
+import io.balsa.kv.proto.MoveLeaderResponse;
+import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.proto.peer.StateHashes;
+
+/**
+ * A kind of request between members, with the types of its request and response. A method gets a new name when its
+ * meaning changes, so that members of different versions don't misunderstand each other.
+ */
+public record PeerMethod<Q extends Message, R extends Message>(
+    String name, Parser<Q> requests, Parser<R> responses) {
+
+  public static final PeerMethod<LeaseKeepAliveRequest, LeaseKeepAliveResponse> RENEW_LEASE =
+      new PeerMethod<>(
+          "RenewLease", LeaseKeepAliveRequest.parser(), LeaseKeepAliveResponse.parser());
+
+  /** The response has no keys. */
+  public static final PeerMethod<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> TIME_TO_LIVE =
+      new PeerMethod<>(
+          "TimeToLive", LeaseTimeToLiveRequest.parser(), LeaseTimeToLiveResponse.parser());
+
+  public static final PeerMethod<MoveLeaderRequest, MoveLeaderResponse> MOVE_LEADER =
+      new PeerMethod<>("MoveLeader", MoveLeaderRequest.parser(), MoveLeaderResponse.parser());
+
+  public static final PeerMethod<Empty, StateHashes> STATE_HASHES =
+      new PeerMethod<>("StateHashes", Empty.parser(), StateHashes.parser());
+
+  /** The checksum of all data through a revision. Fails if the revision is compacted or not reached yet. */
+  public static final PeerMethod<HashKVRequest, HashKVResponse> DATA_HASH =
+      new PeerMethod<>("DataHash", HashKVRequest.parser(), HashKVResponse.parser());
+
+  public static final PeerMethod<Empty, MemberDetails> DETAILS =
+      new PeerMethod<>("Details", Empty.parser(), MemberDetails.parser());
+}
