@@ -17,6 +17,8 @@ import java.util.SortedSet;
  * @param queuedBytes the size of the requests and messages that wait for the event loop, which all groups of a host share
  * @param membership the newest membership in the node's log, committed or not
  * @param membershipId the id of the membership's log entry, for {@link io.balsa.raft.model.MembershipChange#expected}
+ * @param committedMembership the newest membership that this node knows to be committed. After a read barrier, it
+ *     contains all changes that were completed before the barrier
  * @param matchIndex the index of the last entry that each peer is known to store; empty unless this node is the leader
  * @param missingVoters the initial voters of a new group that this node hasn't reached yet; empty once the node knows
  *     that the group has started
@@ -36,6 +38,7 @@ public record NodeStatus(
     long queuedBytes,
     Membership membership,
     EntryId membershipId,
+    Membership committedMembership,
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters) {
 

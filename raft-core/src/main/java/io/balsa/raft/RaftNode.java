@@ -265,8 +265,8 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
-   * Registers a listener for changes of the role, term, leader, membership, participation and missing initial voters.
-   * The listener is first called with the current status. It runs on a separate thread, so it may block. If more than
+   * Registers a listener for changes of the role, term, leader, membership, committed membership, participation and
+   * missing initial voters. The listener is first called with the current status. It runs on a separate thread, so it may block. If more than
    * 100 changes are waiting for the listener, the oldest are skipped.
    */
   public void addListener(Consumer<NodeStatus> listener) {
@@ -440,6 +440,7 @@ public final class RaftNode<R> implements AutoCloseable {
         driver.queuedBytes(),
         status.membership().membership(),
         status.membership().id(),
+        status.committedMembership().membership(),
         status.matchIndex(),
         status.missingVoters());
   }

@@ -156,6 +156,7 @@ public final class LocalTestReplica implements Replica {
         0,
         Membership.NONE,
         EntryId.ZERO,
+        Membership.NONE,
         new TreeMap<>(),
         new TreeSet<>());
   }

@@ -330,18 +330,21 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
         core.role() == Role.LEADER ? Optional.of(core.term()) : Optional.empty());
     Ready ready = core.takeReady();
     ProtocolLog.ready(context.host().self(), context.group(), ready);
+    CoreStatus before = publishedStatus.current();
+    CoreStatus status = core.status();
+    // Both come first: messages may go to a new member, and a caller whose request completes must
+    // see a status that includes the request.
+    updatePeers(status);
+    publishedStatus.publish(status, now);
     process(ready, outbox);
     monitoredPeers = core.monitoredPeers();
-    CoreStatus status = core.status();
-    if (status.quiescent() && !publishedStatus.current().quiescent()) {
+    if (status.quiescent() && !before.quiescent()) {
       cache().shrinkTo(0);
     }
-    if (hasNothingLeftToApply(status) && !hasNothingLeftToApply(publishedStatus.current())) {
+    if (hasNothingLeftToApply(status) && !hasNothingLeftToApply(before)) {
       applier.abandonRequests();
     }
     cache().markReplicated(replicatedIndex(status));
-    updatePeers(status);
-    publishedStatus.publish(status, now);
     transfers.update(status, core.transferTarget(), now);
     deadline =
         Math.min(

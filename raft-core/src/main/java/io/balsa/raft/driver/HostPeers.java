@@ -24,12 +24,12 @@ final class HostPeers {
   /** Connects to the new members of a group, and to members whose endpoints have changed. */
   void add(GroupId group, Membership before, Membership now) {
     for (NodeId peer : now.members()) {
-      if (peer.equals(self)) {
-        continue;
-      }
       String endpoint = now.endpoints().get(peer);
       if (endpoint != null && !endpoint.equals(before.endpoints().get(peer))) {
         sender.setEndpoint(peer, endpoint);
+      }
+      if (peer.equals(self)) {
+        continue;
       }
       Set<GroupId> groups = groupsByPeer.computeIfAbsent(peer, id -> new TreeSet<>());
       if (groups.isEmpty()) {

@@ -1,11 +1,11 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
@@ -14,10 +14,9 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Writes to the log of a stopped group: bootstraps a group with existing state, or recovers a group that has
@@ -41,16 +40,15 @@ public final class OfflineLog {
    *
    * @param through the last entry that the existing state includes. The entry's term must be at least 1, and the state
    *     machine must report the entry as applied.
-   * @param voters the members that bootstrap the group
+   * @param initial the members that bootstrap the group
    * @throws StorageException if the log isn't empty, or can't be written
    */
-  public static void bootstrap(
-      LogStore log, GroupId group, EntryId through, Collection<NodeId> voters) {
+  public static void bootstrap(LogStore log, GroupId group, EntryId through, Membership initial) {
     if (through.term() < 1 || through.index() < 1) {
       throw new IllegalArgumentException(
           "the last entry must have a term and an index of at least 1, but is " + through);
     }
-    MembershipEntry membership = new MembershipEntry(through, Membership.ofVoters(voters));
+    MembershipEntry membership = new MembershipEntry(through, initial);
     if (!log.open(group).isEmpty()) {
       throw new StorageException(group + ": the log isn't empty. Nothing was written");
     }
@@ -67,7 +65,7 @@ public final class OfflineLog {
    * node never received are lost, even if they were committed.
    *
    * @param lastApplied the last entry that a durable state machine has applied; empty for an in-memory state machine
-   * @param commands commands to append before the new membership, in the same write
+   * @param data computes the application data of the new membership from the old membership
    * @return the new membership
    * @throws StorageException if the log is empty, doesn't match the state, or can't be written
    */
@@ -77,7 +75,7 @@ public final class OfflineLog {
       GroupId group,
       NodeId self,
       Optional<EntryId> lastApplied,
-      List<Bytes> commands) {
+      Function<Membership, MembershipData> data) {
     RestoredState restored = log.open(group);
     if (restored.isEmpty()) {
       throw new StorageException(
@@ -93,14 +91,10 @@ public final class OfflineLog {
     recovery.write().ifPresent(batch -> log.persist(List.of(batch)));
     RestoredState recovered = recovery.log();
     long term = recovered.hardState().term() + 1;
-    long next = recovered.lastIndex() + 1;
-    List<Entry> entries = new ArrayList<>();
-    for (Bytes command : commands) {
-      entries.add(Entry.command(new EntryId(term, next++), command));
-    }
-    EntryId id = new EntryId(term, next);
-    Membership soleVoter = Membership.ofVoters(List.of(self));
-    entries.add(Entry.membership(id, soleVoter));
+    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
+    Membership soleVoter =
+        Membership.ofVoters(List.of(self)).withEndpoints(old.endpoints()).withData(data.apply(old));
     log.persist(
         List.of(
             new PersistBatch(
@@ -108,7 +102,7 @@ public final class OfflineLog {
                 1,
                 Optional.of(new HardState(term, Optional.of(self))),
                 Optional.empty(),
-                entries)));
+                List.of(Entry.membership(id, soleVoter)))));
     return new MembershipEntry(id, soleVoter);
   }
 }

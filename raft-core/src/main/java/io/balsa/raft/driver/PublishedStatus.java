@@ -50,7 +50,8 @@ final class PublishedStatus {
     if (leadershipChanged
         || participationChanged
         || missingVotersChanged
-        || !last.membership().id().equals(next.membership().id())) {
+        || !last.membership().id().equals(next.membership().id())
+        || !last.committedMembership().id().equals(next.committedMembership().id())) {
       listeners.publish(next);
     }
   }

@@ -26,6 +26,7 @@ import java.util.TreeSet;
  *     date for some time
  * @param witnesses members that store no commands, but only the ids of the entries that contain them. A witness votes
  *     and acknowledges entries, but never becomes the leader. A member remains a witness until it is removed
+ * @param data the application's data. Data of nodes that aren't members is ignored
  */
 public record Membership(
     SortedSet<NodeId> voters,
@@ -34,7 +35,8 @@ public record Membership(
     SortedSet<NodeId> promotable,
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
-    SortedSet<NodeId> witnesses) {
+    SortedSet<NodeId> witnesses,
+    MembershipData data) {
   public static final int PRIORITY_MAX = 1_000;
 
   /** The membership of a node that hasn't received a membership from a leader yet. */
@@ -53,17 +55,12 @@ public record Membership(
     for (NodeId learner : learners) {
       Invariant.check(!voters.contains(learner), "%s is both a voter and a learner", learner);
     }
-    if (!(endpoints.isEmpty() && priorities.isEmpty() && witnesses.isEmpty())) {
-      SortedSet<NodeId> members = union(voters, outgoingVoters, learners);
-      endpoints = retain(endpoints, members);
-      priorities = retain(priorities, members);
-      SortedSet<NodeId> remaining = new TreeSet<>(witnesses);
-      remaining.retainAll(members);
-      witnesses = remaining;
-    }
-    endpoints = immutable(endpoints);
-    priorities = immutable(priorities);
-    witnesses = immutable(witnesses);
+    SortedSet<NodeId> members = union(voters, outgoingVoters, learners);
+    endpoints = immutable(retain(endpoints, members));
+    priorities = immutable(retain(priorities, members));
+    data = new MembershipData(retain(data.members(), members), data.group());
+    members.retainAll(witnesses);
+    witnesses = immutable(members);
   }
 
   public Membership(
@@ -87,7 +84,8 @@ public record Membership(
         promotable,
         endpoints,
         Collections.emptySortedMap(),
-        emptySet());
+        emptySet(),
+        MembershipData.NONE);
   }
 
   public Membership(
@@ -108,7 +106,8 @@ public record Membership(
         promotable,
         endpoints,
         new TreeMap<>(newPriorities),
-        witnesses);
+        witnesses,
+        data);
   }
 
   /** Returns a copy with these witnesses. Use it for the initial membership of a group. */
@@ -120,17 +119,44 @@ public record Membership(
         promotable,
         endpoints,
         priorities,
-        new TreeSet<>(newWitnesses));
+        new TreeSet<>(newWitnesses),
+        data);
   }
 
-  /** Returns a membership with other members. Nodes that remain members keep their endpoints, priorities and kind. */
+  /** Returns a copy with these endpoints. Use it for the initial membership of a group. */
+  public Membership withEndpoints(Map<NodeId, String> newEndpoints) {
+    return new Membership(
+        voters,
+        outgoingVoters,
+        learners,
+        promotable,
+        new TreeMap<>(newEndpoints),
+        priorities,
+        witnesses,
+        data);
+  }
+
+  /** Returns a copy with this data. Use it for the initial membership of a group. */
+  public Membership withData(MembershipData newData) {
+    return new Membership(
+        voters, outgoingVoters, learners, promotable, endpoints, priorities, witnesses, newData);
+  }
+
+  /** Returns a membership with other members. Nodes that remain members keep all their properties. */
   public Membership withMembers(
       SortedSet<NodeId> newVoters,
       SortedSet<NodeId> newOutgoingVoters,
       SortedSet<NodeId> newLearners,
       SortedSet<NodeId> newPromotable) {
     return new Membership(
-        newVoters, newOutgoingVoters, newLearners, newPromotable, endpoints, priorities, witnesses);
+        newVoters,
+        newOutgoingVoters,
+        newLearners,
+        newPromotable,
+        endpoints,
+        priorities,
+        witnesses,
+        data);
   }
 
   public boolean isJoint() {

@@ -30,6 +30,8 @@ import java.util.TreeSet;
  *     members keep their priorities
  * @param witnesses the new members that are witnesses. Current members keep their kind: to turn a witness into a normal
  *     member or the reverse, remove the member first, and add it again with an empty disk
+ * @param data the new application data. Members without an entry keep their data, and so does the group if its new data
+ *     is empty
  */
 public record MembershipChange(
     Optional<EntryId> expected,
@@ -39,7 +41,8 @@ public record MembershipChange(
     boolean requiresCaughtUpVoters,
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
-    SortedSet<NodeId> witnesses) {
+    SortedSet<NodeId> witnesses,
+    MembershipData data) {
   private static final int ENDPOINT_LENGTH_MAX = 1000;
 
   /** The encoded size of {@code requiresCaughtUpVoters} and {@code expected}. */
@@ -59,7 +62,8 @@ public record MembershipChange(
         requiresCaughtUpVoters,
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
-        Collections.emptySortedSet());
+        Collections.emptySortedSet(),
+        MembershipData.NONE);
   }
 
   public MembershipChange(
@@ -108,6 +112,7 @@ public record MembershipChange(
       }
     }
     witnesses.forEach(witness -> requireMember(target, witness, "is a witness"));
+    data.members().keySet().forEach(node -> requireMember(target, node, "has data"));
     endpoints = Collections.unmodifiableSortedMap(new TreeMap<>(endpoints));
     priorities = Collections.unmodifiableSortedMap(new TreeMap<>(priorities));
     witnesses = Collections.unmodifiableSortedSet(new TreeSet<>(witnesses));
@@ -178,7 +183,8 @@ public record MembershipChange(
                 promotable,
                 endpoints,
                 priorities,
-                witnesses)
+                witnesses,
+                data)
             .encode();
     EntryId base = expected.orElse(EntryId.ZERO);
     ByteBuffer encoded = ByteBuffer.allocate(HEADER_BYTES + target.size());
@@ -205,25 +211,31 @@ public record MembershipChange(
         requiresCaughtUpVoters,
         target.endpoints(),
         target.priorities(),
-        target.witnesses());
+        target.witnesses(),
+        target.data());
   }
 
   public MembershipChange withEndpoints(Map<NodeId, String> newEndpoints) {
-    return with(new TreeMap<>(newEndpoints), priorities, witnesses);
+    return with(new TreeMap<>(newEndpoints), priorities, witnesses, data);
   }
 
   public MembershipChange withPriorities(Map<NodeId, Integer> newPriorities) {
-    return with(endpoints, new TreeMap<>(newPriorities), witnesses);
+    return with(endpoints, new TreeMap<>(newPriorities), witnesses, data);
   }
 
   public MembershipChange withWitnesses(Collection<NodeId> newWitnesses) {
-    return with(endpoints, priorities, new TreeSet<>(newWitnesses));
+    return with(endpoints, priorities, new TreeSet<>(newWitnesses), data);
+  }
+
+  public MembershipChange withData(MembershipData newData) {
+    return with(endpoints, priorities, witnesses, newData);
   }
 
   private MembershipChange with(
       SortedMap<NodeId, String> newEndpoints,
       SortedMap<NodeId, Integer> newPriorities,
-      SortedSet<NodeId> newWitnesses) {
+      SortedSet<NodeId> newWitnesses,
+      MembershipData newData) {
     return new MembershipChange(
         expected,
         voters,
@@ -232,6 +244,7 @@ public record MembershipChange(
         requiresCaughtUpVoters,
         newEndpoints,
         newPriorities,
-        newWitnesses);
+        newWitnesses,
+        newData);
   }
 }

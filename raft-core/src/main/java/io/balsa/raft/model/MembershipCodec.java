@@ -2,7 +2,9 @@ package io.balsa.raft.model;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInput;
 import java.io.DataInputStream;
+import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Collections;
@@ -22,6 +24,7 @@ final class MembershipCodec {
   private static final int VERSION_PROMOTABLE = 2;
   private static final int VERSION_ENDPOINTS = 3;
   private static final int VERSION_PRIORITIES_AND_WITNESSES = 4;
+  private static final int VERSION_DATA = 5;
 
   private static final int MEMBERS_MAX = 10_000;
 
@@ -54,6 +57,14 @@ final class MembershipCodec {
         }
         writeNodes(out, membership.witnesses());
       }
+      if (version >= VERSION_DATA) {
+        out.writeInt(membership.data().members().size());
+        for (Map.Entry<NodeId, Bytes> data : membership.data().members().entrySet()) {
+          out.writeUTF(data.getKey().value());
+          writeBytes(out, data.getValue());
+        }
+        writeBytes(out, membership.data().group());
+      }
       return Bytes.wrap(bytes.toByteArray());
     } catch (IOException e) {
       throw new AssertionError("writing to memory can't fail", e);
@@ -61,6 +72,9 @@ final class MembershipCodec {
   }
 
   private static int versionOf(Membership membership) {
+    if (!membership.data().equals(MembershipData.NONE)) {
+      return VERSION_DATA;
+    }
     if (!membership.priorities().isEmpty() || !membership.witnesses().isEmpty()) {
       return VERSION_PRIORITIES_AND_WITNESSES;
     }
@@ -74,7 +88,7 @@ final class MembershipCodec {
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(encoded.toByteArray()))) {
       int version = in.readByte();
-      if (version < VERSION_MEMBERS || version > VERSION_PRIORITIES_AND_WITNESSES) {
+      if (version < VERSION_MEMBERS || version > VERSION_DATA) {
         throw new IllegalArgumentException("unknown membership format version " + version);
       }
       boolean hasRoles = version >= VERSION_PRIORITIES_AND_WITNESSES;
@@ -84,9 +98,14 @@ final class MembershipCodec {
               readNodes(in),
               readNodes(in),
               version >= VERSION_PROMOTABLE ? readNodes(in) : Collections.emptySortedSet(),
-              version >= VERSION_ENDPOINTS ? readEndpoints(in) : Collections.emptySortedMap(),
-              hasRoles ? readPriorities(in) : Collections.emptySortedMap(),
-              hasRoles ? readNodes(in) : Collections.emptySortedSet());
+              version >= VERSION_ENDPOINTS
+                  ? readMap(in, DataInput::readUTF)
+                  : Collections.emptySortedMap(),
+              hasRoles ? readMap(in, DataInput::readInt) : Collections.emptySortedMap(),
+              hasRoles ? readNodes(in) : Collections.emptySortedSet(),
+              version >= VERSION_DATA
+                  ? new MembershipData(readMap(in, MembershipCodec::readBytes), readBytes(in))
+                  : MembershipData.NONE);
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");
@@ -112,20 +131,28 @@ final class MembershipCodec {
     return nodes;
   }
 
-  private static SortedMap<NodeId, String> readEndpoints(DataInputStream in) throws IOException {
-    SortedMap<NodeId, String> endpoints = new TreeMap<>();
-    for (int i = readCount(in); i > 0; i--) {
-      endpoints.put(NodeId.of(in.readUTF()), in.readUTF());
-    }
-    return endpoints;
+  private interface ValueReader<V> {
+    V read(DataInput in) throws IOException;
   }
 
-  private static SortedMap<NodeId, Integer> readPriorities(DataInputStream in) throws IOException {
-    SortedMap<NodeId, Integer> priorities = new TreeMap<>();
+  private static <V> SortedMap<NodeId, V> readMap(DataInputStream in, ValueReader<V> value)
+      throws IOException {
+    SortedMap<NodeId, V> values = new TreeMap<>();
     for (int i = readCount(in); i > 0; i--) {
-      priorities.put(NodeId.of(in.readUTF()), in.readInt());
+      values.put(NodeId.of(in.readUTF()), value.read(in));
     }
-    return priorities;
+    return values;
+  }
+
+  private static void writeBytes(DataOutput out, Bytes bytes) throws IOException {
+    out.writeShort(bytes.size());
+    bytes.writeTo(out);
+  }
+
+  private static Bytes readBytes(DataInput in) throws IOException {
+    byte[] bytes = new byte[in.readUnsignedShort()];
+    in.readFully(bytes);
+    return Bytes.wrap(bytes);
   }
 
   private static int readCount(DataInputStream in) throws IOException {

@@ -15,6 +15,8 @@ import java.util.SortedSet;
  * @param firstIndex the index of the log's first entry, or of the next entry if the log is empty
  * @param last the last entry, durable or not
  * @param persistedIndex the index up to which the log is locally durable
+ * @param membership the newest membership in the log
+ * @param committedMembership the newest membership at or before {@code commitIndex}
  * @param matchIndex the match index of each peer; empty unless this node is the leader
  * @param missingVoters before the first election, the initial voters that this node hasn't reached since its start
  * @param quiescent whether the group is idle and this node neither sends nor expects heartbeats
@@ -32,6 +34,7 @@ public record CoreStatus(
     long commitIndex,
     long appliedIndex,
     MembershipEntry membership,
+    MembershipEntry committedMembership,
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
     boolean quiescent) {}

@@ -217,6 +217,7 @@ public final class RaftCore {
         state.positions.commitIndex(),
         state.positions.appliedIndex(),
         state.memberships.current(),
+        state.memberships.at(state.positions.commitIndex()),
         matchIndex,
         blankDiskGuard.missingVoters(),
         quiescence.isQuiescent());

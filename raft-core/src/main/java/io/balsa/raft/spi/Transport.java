@@ -29,7 +29,7 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Sets the endpoint of a peer, which replaces its previous address. Called when a group is opened and when its
-   * membership changes. Never called for this host, or for members without an endpoint. By default, endpoints are
+   * membership changes. Also called for this host, but not for members without an endpoint. By default, endpoints are
    * ignored, and the transport knows only the peers that it was configured with.
    */
   default void setEndpoint(NodeId peer, String endpoint) {}

@@ -6,18 +6,22 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.driver.TestCluster.Member;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.ProposeRequest;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RejectReason;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
@@ -160,6 +164,32 @@ final class MembershipTest {
           () ->
               newMember.node.status().membership().equals(Membership.ofVoters(ids(cluster.all()))));
       cluster.awaitAgreement(cluster.all(), 100);
+    }
+  }
+
+  @Test
+  void dataStaysWithItsMemberThroughChangesAndSnapshots() {
+    try (TestCluster cluster = new TestCluster(SMALL_LOG, ListMachine::new)) {
+      Member leader = cluster.leader();
+      Member leaving = cluster.except(leader).get(0);
+      Map<NodeId, Bytes> names =
+          Map.of(leader.id, Bytes.utf8("stays"), leaving.id, Bytes.utf8("leaves"));
+      commit(
+          cluster,
+          change(Optional.empty(), ids(cluster.all()), Set.of())
+              .withData(new MembershipData(new TreeMap<>(names), Bytes.utf8("group"))));
+      Set<NodeId> voters = ids(cluster.except(leaving));
+      commit(cluster, Optional.empty(), voters, Set.of());
+      for (int i = 1; i <= 100; i++) {
+        cluster.commit(leader, "command-" + i);
+      }
+      Member added = cluster.startBlankNode("n4");
+      commit(cluster, Optional.empty(), voters, Set.of(added.id));
+      cluster.await(
+          "the new member", () -> added.node.status().committedMembership().contains(added.id));
+      MembershipData data = added.node.status().committedMembership().data();
+      assertThat(data.members()).containsOnly(Map.entry(leader.id, Bytes.utf8("stays")));
+      assertThat(data.group()).isEqualTo(Bytes.utf8("group"));
     }
   }
 

@@ -62,7 +62,7 @@ final class OfflineLogTest {
         Entry.command(new EntryId(4, 4), Bytes.utf8("three")));
 
     MembershipEntry alone =
-        OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), List.of());
+        OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data);
     assertThat(alone.id()).isEqualTo(new EntryId(5, 5));
     MemoryLogStore disk = log.reopen();
     RestoredState rewritten = disk.open(GROUP);
@@ -94,7 +94,7 @@ final class OfflineLogTest {
       writer.commit();
     }
     MembershipEntry alone =
-        OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), List.of());
+        OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data);
     assertThat(alone.id()).isEqualTo(new EntryId(3, 8));
     ListMachine machine = new ListMachine();
     try (RaftNode<String> node = start(machine, log.reopen(), snapshots.reopen())) {
@@ -107,7 +107,9 @@ final class OfflineLogTest {
   @Test
   void emptyLogAndLogBehindTheStateAreRejected() {
     assertThatThrownBy(
-            () -> OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), List.of()))
+            () ->
+                OfflineLog.makeOnlyVoter(
+                    log, snapshots, GROUP, A, Optional.empty(), Membership::data))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("can't be recovered");
     write(
@@ -117,7 +119,7 @@ final class OfflineLogTest {
     assertThatThrownBy(
             () ->
                 OfflineLog.makeOnlyVoter(
-                    log, snapshots, GROUP, A, Optional.of(new EntryId(1, 2)), List.of()))
+                    log, snapshots, GROUP, A, Optional.of(new EntryId(1, 2)), Membership::data))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("the log has lost entries");
     assertThat(log.reopen().open(GROUP).lastIndex()).isEqualTo(1);
@@ -126,11 +128,11 @@ final class OfflineLogTest {
   @Test
   void bootstrapNeedsAnEmptyLog() {
     EntryId through = new EntryId(1, 1);
-    OfflineLog.bootstrap(log, GROUP, through, List.of(A, B, C));
-    assertThatThrownBy(() -> OfflineLog.bootstrap(log, GROUP, through, List.of(A)))
+    OfflineLog.bootstrap(log, GROUP, through, ABC);
+    assertThatThrownBy(() -> OfflineLog.bootstrap(log, GROUP, through, ABC))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("isn't empty");
-    assertThatThrownBy(() -> OfflineLog.bootstrap(log, GROUP, EntryId.ZERO, List.of(A)))
+    assertThatThrownBy(() -> OfflineLog.bootstrap(log, GROUP, EntryId.ZERO, ABC))
         .isInstanceOf(IllegalArgumentException.class);
     RestoredState begun = log.reopen().open(GROUP);
     assertThat(begun.base())

@@ -125,6 +125,8 @@ class StatusLogTest {
 
   private static CoreStatus status(
       NodeId self, Role role, Participation participation, Optional<NodeId> leader) {
+    MembershipEntry membership =
+        new MembershipEntry(EntryId.ZERO, Membership.ofVoters(List.of(N1, N2)));
     return new CoreStatus(
         self,
         role,
@@ -137,7 +139,8 @@ class StatusLogTest {
         0,
         0,
         0,
-        new MembershipEntry(EntryId.ZERO, Membership.ofVoters(List.of(N1, N2))),
+        membership,
+        membership,
         new TreeMap<>(),
         new TreeSet<>(),
         false);

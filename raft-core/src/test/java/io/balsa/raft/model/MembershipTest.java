@@ -44,6 +44,23 @@ final class MembershipTest {
     assertThat(all.witnesses()).containsExactly(NodeId.of("w"));
   }
 
+  @Test
+  void dataOfMembersSurvivesRoundTripAndIsLimited() {
+    Map<NodeId, Bytes> members =
+        Map.of(NodeId.of("a"), Bytes.utf8("one"), NodeId.of("left"), Bytes.utf8("two"));
+    Membership all =
+        Membership.ofVoters(nodes("a", "b"))
+            .withData(new MembershipData(new TreeMap<>(members), Bytes.utf8("group")));
+    assertThat(Membership.decode(all.encode())).isEqualTo(all);
+    assertThat(all.data().members()).containsOnlyKeys(NodeId.of("a"));
+    MembershipChange change =
+        MembershipChange.keepingMembers(new EntryId(1, 1), all).withData(all.data());
+    assertThat(MembershipChange.decode(change.encode())).isEqualTo(change);
+    Bytes large = Bytes.wrap(new byte[MembershipData.BYTES_MAX + 1]);
+    assertThatThrownBy(() -> MembershipData.ofMembers(Map.of(NodeId.of("a"), large)))
+        .hasMessageContaining("the data of a has 16385 bytes");
+  }
+
   /** Otherwise, the disk of b couldn't be replaced. */
   @Test
   void promotableLearnerCountsAsDataVoter() {
@@ -123,8 +140,8 @@ final class MembershipTest {
 
   @Test
   void newerFormatIsRejected() {
-    assertThatThrownBy(() -> Membership.decode(Bytes.wrap(new byte[] {5, 0, 0, 0, 0}, 0, 5)))
+    assertThatThrownBy(() -> Membership.decode(Bytes.wrap(new byte[] {6, 0, 0, 0, 0}, 0, 5)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("version 5");
+        .hasMessageContaining("version 6");
   }
 }

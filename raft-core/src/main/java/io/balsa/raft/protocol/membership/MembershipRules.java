@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.membership;
 
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import java.util.Collections;
@@ -29,7 +30,14 @@ public final class MembershipRules {
         change.promotable(),
         merge(current.endpoints(), change.endpoints()),
         priorities(current, change),
-        union(current.witnesses(), change.witnesses()));
+        union(current.witnesses(), change.witnesses()),
+        data(current.data(), change.data()));
+  }
+
+  private static MembershipData data(MembershipData current, MembershipData change) {
+    return new MembershipData(
+        merge(current.members(), change.members()),
+        change.group().isEmpty() ? current.group() : change.group());
   }
 
   /** Omits the default priority, so that a membership without priorities is written in the old format. */

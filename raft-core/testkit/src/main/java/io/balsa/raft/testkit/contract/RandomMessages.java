@@ -7,6 +7,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
@@ -137,6 +138,11 @@ public final class RandomMessages {
       voters.forEach(voter -> endpoints.put(voter, voter + ":" + random.nextInt()));
     }
     Membership membership = new Membership(voters, nodes("old-"), learners, promotable, endpoints);
+    if (hasNewFields && random.nextBoolean()) {
+      SortedMap<NodeId, Bytes> data = new TreeMap<>();
+      voters.forEach(voter -> data.put(voter, Bytes.ofLong(random.nextLong())));
+      membership = membership.withData(new MembershipData(data, Bytes.ofLong(random.nextLong())));
+    }
     return hasNewFields && random.nextBoolean()
         ? membership.withWitnesses(learners).withPriorities(priorities(voters))
         : membership;
