@@ -28,9 +28,12 @@ final class Acceptor {
   /** Queries have their own limit, because they can take much longer than a handshake and must not delay the peers. */
   static final int QUERIES_MAX = 64;
 
+  /** A host with this many peers admits no further node that its peers don't know. */
+  private static final int INTRODUCED_PEERS_MAX = 256;
+
   private final ConnectionSettings settings;
   private final Map<NodeId, Peer> peers;
-  private final BiConsumer<NodeId, InetSocketAddress> addPeer;
+  private final BiConsumer<NodeId, String> addPeer;
   private final Map<Caller, Channel> admitted = new ConcurrentHashMap<>();
 
   /** All open inbound connections, including those in the handshake. */
@@ -43,12 +46,10 @@ final class Acceptor {
 
   /**
    * @param peers the peers that may connect; the transport adds and removes them at run time
-   * @param addPeer adds a peer to {@code peers}
+   * @param addPeer adds a peer with its endpoint to {@code peers}
    */
   Acceptor(
-      ConnectionSettings settings,
-      Map<NodeId, Peer> peers,
-      BiConsumer<NodeId, InetSocketAddress> addPeer) {
+      ConnectionSettings settings, Map<NodeId, Peer> peers, BiConsumer<NodeId, String> addPeer) {
     this.settings = settings;
     this.peers = peers;
     this.addPeer = addPeer;
@@ -60,19 +61,32 @@ final class Acceptor {
         settings.security().inbound(), frames -> new InboundConnection(this, settings, frames));
   }
 
-  /** Returns whether the node is a peer, or becomes one because the other peers know it as a member. */
-  boolean isKnown(NodeId node) {
-    return peers.containsKey(node) || addMember(node);
-  }
-
-  private boolean addMember(NodeId node) {
+  /**
+   * Returns whether the node is a peer, or becomes one: because the other peers know it as a member, or because the
+   * application admits it.
+   */
+  boolean isKnown(NodeId node, String claimedEndpoint) {
+    if (peers.containsKey(node)) {
+      return true;
+    }
     NodeId self = settings.config().self();
-    Optional<String> endpoint = settings.endpoints().fromPeers(node);
-    if (endpoint.isEmpty() || node.equals(self) || settings.unknownPeers().wasRemoved(node)) {
+    if (node.equals(self) || settings.unknownPeers().wasRemoved(node)) {
       return false;
     }
-    log.info("{}: learned from a peer that {} is a member at {}", self, node, endpoint.get());
-    addPeer.accept(node, Endpoint.parse(endpoint.get()));
+    Optional<String> endpoint = settings.endpoints().fromPeers(node);
+    if (endpoint.flatMap(Endpoint::find).isPresent()) {
+      log.info("{}: learned from a peer that {} is a member at {}", self, node, endpoint.get());
+      addPeer.accept(node, endpoint.get());
+      return true;
+    }
+    if (Endpoint.find(claimedEndpoint).isEmpty()
+        || peers.size() >= INTRODUCED_PEERS_MAX
+        || !settings.unknownPeers().admits(node)) {
+      return false;
+    }
+    log.info("{}: accepting {} at {}, which may be a new member", self, node, claimedEndpoint);
+    addPeer.accept(node, claimedEndpoint);
+    Optional.ofNullable(peers.get(node)).ifPresent(Peer::release); // until a membership lists it
     return true;
   }
 
@@ -116,7 +130,7 @@ final class Acceptor {
    * Admits the connection. If the peer already has a connection for the same purpose, closes that connection. Returns
    * the peer's counters, or empty if the peer was removed during the handshake.
    */
-  Optional<PeerCounters> admit(Caller caller, Channel channel) {
+  Optional<PeerCounters> admit(Caller caller, String claimedEndpoint, Channel channel) {
     @Nullable Channel earlier = admitted.put(caller, channel);
     if (earlier != null) {
       ConnectionPipeline.close(earlier);
@@ -127,6 +141,7 @@ final class Acceptor {
       return Optional.empty();
     }
     peer.counters().accepted();
+    Endpoint.find(claimedEndpoint).ifPresent(peer::suggest);
     peer.retryNow();
     return Optional.of(peer.counters());
   }

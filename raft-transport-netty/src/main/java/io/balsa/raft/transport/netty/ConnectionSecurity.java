@@ -7,20 +7,23 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The security settings of a transport. Without TLS contexts, no connection is encrypted. Immutable.
+ * The security settings of a transport. Without TLS contexts, no connection is encrypted. Thread-safe.
  *
  * @param encryptedPeers the peers to which this host opens encrypted connections; called at each attempt
+ * @param usesTls whether a peer's endpoint asks for TLS, if it has a scheme. Takes precedence over {@code encryptedPeers}
  */
 record ConnectionSecurity(
     Optional<TlsContexts> tls,
     TlsMode mode,
     Predicate<NodeId> encryptedPeers,
+    Map<NodeId, Boolean> usesTls,
     Optional<PeerIdentity> identity,
     Optional<ClientAddressVerifier> clientAddresses) {
 
@@ -30,7 +33,8 @@ record ConnectionSecurity(
 
   /** @param host the address as configured */
   Encryption outbound(NodeId peer, InetSocketAddress host) {
-    return Encryption.ofOutbound(tls.filter(contexts -> encryptedPeers.test(peer)), host);
+    boolean isEncrypted = usesTls.getOrDefault(peer, encryptedPeers.test(peer));
+    return Encryption.ofOutbound(tls.filter(contexts -> isEncrypted), host);
   }
 
   /** Returns the certificate that the other host has presented, if any. */

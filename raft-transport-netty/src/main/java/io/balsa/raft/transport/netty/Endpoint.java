@@ -2,16 +2,20 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.NodeId;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The form of an address in a membership: {@code host:port}, with an IPv6 address in brackets. */
+/**
+ * The form of an address in a membership: {@code host:port}, with an IPv6 address in brackets. The optional prefix
+ * {@code https://} or {@code http://} tells whether connections to the address use TLS.
+ */
 final class Endpoint {
   private static final int PORT_MAX = 65_535;
   private static final Pattern FORM =
-      Pattern.compile("(\\[[0-9A-Fa-f:.%\\w]+]|[^:\\s\\[\\]/]+):(\\d{1,5})");
+      Pattern.compile("(?:https?://)?(\\[[0-9A-Fa-f:.%\\w]+]|[^:\\s\\[\\]/]+):(\\d{1,5})");
 
   private Endpoint() {}
 
@@ -26,6 +30,20 @@ final class Endpoint {
     String host = parts.group(1);
     return InetSocketAddress.createUnresolved(
         host.startsWith("[") ? host.substring(1, host.length() - 1) : host, port);
+  }
+
+  /** Returns empty if the endpoint is malformed. */
+  static Optional<InetSocketAddress> find(String endpoint) {
+    try {
+      return Optional.of(parse(endpoint));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns whether the endpoint asks for TLS; empty if it has no scheme. */
+  static Optional<Boolean> usesTls(String endpoint) {
+    return endpoint.contains("://") ? Optional.of(endpoint.startsWith("https")) : Optional.empty();
   }
 
   /** Parses a list such as {@code n1=host:port,n2=host:port}; see {@link NettyTransport#parseAddresses}. */

@@ -12,6 +12,7 @@ import io.balsa.raft.transport.netty.wire.proto.Hello;
 import io.balsa.raft.transport.netty.wire.proto.HelloAnswer;
 import io.balsa.raft.transport.netty.wire.proto.Question;
 import io.balsa.raft.transport.netty.wire.proto.QuestionAnswer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,12 +45,16 @@ record Handshake(NodeId self, long clusterId) {
 
   static final int ANSWER_BYTES_MAX = BODY_BYTES_MAX + MemberEndpoints.BYTES_MAX;
 
+  /** Enough for the longest host name. */
+  private static final int ENDPOINT_BYTES_MAX = 300;
+
   private static final int REFUSAL_TEXT_MAX = 500;
 
   /** The node that opened a connection, and the connection's purpose. */
   record Caller(NodeId node, ConnectionPurpose purpose) {}
 
-  Hello hello(NodeId receiver, ConnectionPurpose purpose) {
+  /** @param endpoint this host's endpoint, or "" if it is unknown */
+  Hello hello(NodeId receiver, ConnectionPurpose purpose, String endpoint) {
     return Hello.newBuilder()
         .setMagic(MAGIC)
         .setProtocolVersion(PROTOCOL_VERSION)
@@ -57,6 +62,8 @@ record Handshake(NodeId self, long clusterId) {
         .setSender(self.value())
         .setReceiver(receiver.value())
         .setPurpose(purpose.code())
+        .setEndpoint(
+            endpoint.getBytes(StandardCharsets.UTF_8).length <= ENDPOINT_BYTES_MAX ? endpoint : "")
         .build();
   }
 

@@ -150,7 +150,10 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     Optional<HandshakeRefusal> refusal =
         settings
             .handshake()
-            .checkHello(hello, acceptor::isKnown, settings.unknownPeers()::wasRemoved);
+            .checkHello(
+                hello,
+                node -> acceptor.isKnown(node, hello.getEndpoint()),
+                settings.unknownPeers()::wasRemoved);
     if (refusal.isPresent()) {
       refuse(context, hello, refusal.get());
       return;
@@ -162,7 +165,8 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       refuse(context, hello, impostor.get());
       return;
     }
-    Optional<PeerCounters> counters = acceptor.admit(caller, context.channel());
+    Optional<PeerCounters> counters =
+        acceptor.admit(caller, hello.getEndpoint(), context.channel());
     if (counters.isEmpty()) {
       reject(context, caller.node() + " was removed", RepeatedProblem.RESTART);
       return;

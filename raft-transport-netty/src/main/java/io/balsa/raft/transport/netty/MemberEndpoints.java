@@ -35,6 +35,11 @@ final class MemberEndpoints {
     own.putIfAbsent(member, endpoint);
   }
 
+  /** Returns the member's endpoint, or "" if it is unknown. */
+  String get(NodeId member) {
+    return own.getOrDefault(member, "");
+  }
+
   void replace(NodeId member, String endpoint) {
     own.replace(member, endpoint);
   }

@@ -72,7 +72,7 @@ public final class NettyTransport implements Transport {
     settings = ConnectionSettings.of(config, sockets, resolver, unknownPeers, security);
     String threadName = "balsa-transport-" + config.self();
     loops = sockets.eventLoops(config.ioThreads(), new DefaultThreadFactory(threadName, true));
-    acceptor = new Acceptor(settings, peers, this::setPeer);
+    acceptor = new Acceptor(settings, peers, this::connect);
     addresses.forEach(this::setPeer);
   }
 
@@ -176,11 +176,16 @@ public final class NettyTransport implements Transport {
    * Adds a peer or changes its address, like {@link #setPeer}. The host passes the endpoints from its groups'
    * memberships, because these may be newer than the addresses in the transport's settings. The transport also tells
    * its peers about them, in case a peer was down when a member was added.
+   *
+   * <p>An endpoint may start with {@code https://} or {@code http://}. The scheme then decides whether new connections
+   * to the peer use TLS.
    */
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
     try {
-      setPeer(peer, Endpoint.parse(endpoint));
+      if (!peer.equals(settings.config().self())) {
+        connect(peer, endpoint);
+      }
       settings.endpoints().put(peer, endpoint);
     } catch (IllegalArgumentException e) {
       log.error(
@@ -189,6 +194,20 @@ public final class NettyTransport implements Transport {
           peer,
           e.getMessage());
     }
+  }
+
+  private void connect(NodeId peer, String endpoint) {
+    InetSocketAddress address = Endpoint.parse(endpoint);
+    Optional<Boolean> usesTls = Endpoint.usesTls(endpoint);
+    if (usesTls.orElse(false) && settings.security().tls().isEmpty()) {
+      log.warn(
+          "{}: can't open new connections to {} at {}: they need TLS, but this host has no certificate for its peers",
+          settings.config().self(),
+          peer,
+          endpoint);
+    }
+    settings.security().usesTls().compute(peer, (id, before) -> usesTls.orElse(null));
+    setPeer(peer, address);
   }
 
   /** Returns the peer's latest address. For this host, it is the address on which it listens. */
@@ -220,6 +239,7 @@ public final class NettyTransport implements Transport {
   /** Removes a peer, closes its connections and refuses new ones. Unknown ids are ignored. */
   public void removePeer(NodeId id) {
     settings.endpoints().remove(id);
+    settings.security().usesTls().remove(id);
     synchronized (lock) {
       @Nullable Peer peer = peers.remove(id);
       if (peer != null) {

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -229,6 +230,7 @@ public final class NettyTransportBuilder {
         Optional.ofNullable(tls),
         mode,
         encryptedPeers == null ? peer -> mode != TlsMode.ACCEPT : encryptedPeers,
+        new ConcurrentHashMap<>(),
         Optional.ofNullable(identity),
         clientAddressesVerified
             ? Optional.of(new ClientAddressVerifier("balsa-verify-" + self))

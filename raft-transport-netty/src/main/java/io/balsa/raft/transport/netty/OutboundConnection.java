@@ -45,8 +45,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
+    String endpoint = settings.endpoints().get(settings.config().self());
     var hello =
-        settings.handshake().hello(owner.peer(), owner.purpose()).toBuilder()
+        settings.handshake().hello(owner.peer(), owner.purpose(), endpoint).toBuilder()
             .setLivenessTimeoutMillis((int) settings.config().livenessTimeout().toMillis())
             .build();
     context

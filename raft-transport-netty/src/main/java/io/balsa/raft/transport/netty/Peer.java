@@ -43,6 +43,15 @@ final class Peer {
     requests.moveTo(newAddress);
   }
 
+  /**
+   * Alternates between the peer's address and the one that the peer claims, until a connection succeeds. Either side may
+   * have missed a change of the address.
+   */
+  void suggest(InetSocketAddress claimed) {
+    messages.suggest(claimed);
+    bulk.suggest(claimed);
+  }
+
   /** Returns whether the latest connection attempt used this IP address. */
   boolean isAt(InetAddress host) {
     return messages.isAt(host);

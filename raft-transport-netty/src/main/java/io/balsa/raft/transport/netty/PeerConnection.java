@@ -71,7 +71,12 @@ final class PeerConnection {
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   // Used by the event loop only.
+  private InetSocketAddress configured;
+  private @Nullable InetSocketAddress suggested;
+
+  /** The address of the current or next attempt: {@code configured} or {@code suggested}. */
   private InetSocketAddress address;
+
   private final Backoff backoff = new Backoff();
   private volatile State state = State.IDLE; // read by any thread
 
@@ -101,7 +106,8 @@ final class PeerConnection {
   PeerConnection(
       Peer.Target target, ConnectionPurpose purpose, ConnectionSettings settings, EventLoop loop) {
     this.peer = target.id();
-    this.address = target.address();
+    this.configured = target.address();
+    this.address = configured;
     this.counters = target.counters();
     this.purpose = purpose;
     this.settings = settings;
@@ -176,6 +182,8 @@ final class PeerConnection {
   void moveTo(InetSocketAddress newAddress) {
     runOnLoop(
         () -> {
+          configured = newAddress;
+          suggested = null;
           address = newAddress;
           backoff.reset();
           if (state == State.BACKING_OFF) {
@@ -184,6 +192,10 @@ final class PeerConnection {
             ConnectionPipeline.close(channel);
           }
         });
+  }
+
+  void suggest(InetSocketAddress claimed) {
+    runOnLoop(() -> suggested = Endpoint.areEqual(claimed, configured) ? null : claimed);
   }
 
   void send(List<GroupMessage> messages) {
@@ -403,6 +415,7 @@ final class PeerConnection {
 
   private void backOff(String because) {
     state = State.BACKING_OFF;
+    address = suggested != null && address.equals(configured) ? suggested : configured;
     channel = null;
     dropAll(because);
     cancelRetry();

@@ -19,6 +19,15 @@ public interface UnknownPeerHandler {
     return false;
   }
 
+  /**
+   * Returns whether to accept a node of the same cluster id that neither this host nor its peers know. This host reaches
+   * it at the endpoint from the node's own membership. A host that has missed a change of the membership can then
+   * follow a leader that was added meanwhile, even if it reaches none of the members that it knows.
+   */
+  default boolean admits(NodeId node) {
+    return false;
+  }
+
   /** Called each time a peer refuses this host because this host was removed from the cluster permanently. */
   default void onRemoved(NodeId saidBy) {}
 

@@ -211,7 +211,7 @@ final class HandshakeTest {
   }
 
   private static Hello.Builder hello() {
-    return new Handshake(PEER, CLUSTER).hello(SELF, ConnectionPurpose.MESSAGES).toBuilder();
+    return new Handshake(PEER, CLUSTER).hello(SELF, ConnectionPurpose.MESSAGES, "").toBuilder();
   }
 
   private static WireBatch batch() {

@@ -133,6 +133,26 @@ final class MemberEndpointTest {
     await(() -> node(D).status().participation() == Participation.REMOVED);
   }
 
+  /** The restarted member knows only the old endpoint of the leader, so the leader must tell it the new one. */
+  @Test
+  void restartedMemberFindsLeaderThatMovedInTheMeantime() throws Exception {
+    Map<NodeId, InetSocketAddress> free = FreePorts.forNodes(A, B, C, D);
+    Map<NodeId, InetSocketAddress> before = new HashMap<>(free);
+    InetSocketAddress moved = Objects.requireNonNull(before.remove(D));
+    before.keySet().forEach(id -> start(id, before));
+    await(() -> isCommitted(node(C).propose(Bytes.EMPTY)));
+    Objects.requireNonNull(nodes.remove(C)).close();
+    await(() -> isCommitted(node(A).addMember(A, "127.0.0.1:" + moved.getPort())));
+    nodes.values().forEach(RaftNode::close);
+    nodes.clear();
+    Map<NodeId, InetSocketAddress> after = new HashMap<>(before);
+    after.put(A, moved);
+
+    start(A, after);
+    start(C, before);
+    await(() -> isCommitted(node(C).propose(Bytes.EMPTY)));
+  }
+
   private static boolean isCommitted(CompletableFuture<? extends Outcome<?>> change) {
     return change.join() instanceof Outcome.Committed;
   }
@@ -193,6 +213,7 @@ final class MemberEndpointTest {
   @CsvSource({
     "10.0.0.1:2380, 10.0.0.1, 2380",
     "n4.example.com:1, n4.example.com, 1",
+    "https://n4:2380, n4, 2380",
     "[::1]:65535, ::1, 65535"
   })
   void endpointIsHostAndPort(String endpoint, String host, int port) {
@@ -200,7 +221,7 @@ final class MemberEndpointTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "host", "host:", "host:0", "host:65536", "::1:80", "http://host:80"})
+  @ValueSource(strings = {"", "host", "host:", "host:0", "host:65536", "::1:80", "ftp://host:80"})
   void otherEndpointsAreRejected(String endpoint) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint))
         .isInstanceOf(IllegalArgumentException.class)

@@ -51,7 +51,12 @@ final class QueryTimeoutTest {
             }
           },
           new ConnectionSecurity(
-              Optional.empty(), TlsMode.REQUIRE, peer -> true, Optional.empty(), Optional.empty()));
+              Optional.empty(),
+              TlsMode.REQUIRE,
+              peer -> true,
+              Map.of(),
+              Optional.empty(),
+              Optional.empty()));
   private final Acceptor acceptor = new Acceptor(settings, Map.of(), (peer, address) -> {});
 
   @AfterEach
