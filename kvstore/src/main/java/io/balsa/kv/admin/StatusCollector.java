@@ -73,7 +73,10 @@ final class StatusCollector {
                 TIMEOUT);
     return details.handle(
         (answer, failure) -> {
-          MemberStatus.Builder status = MemberStatus.newBuilder().setMember(member);
+          MemberStatus.Builder status =
+              MemberStatus.newBuilder()
+                  .setMember(member)
+                  .setPendingVoter(context.members().isPendingVoter(new MemberId(member.getID())));
           return failure == null
               ? status.setDetails(answer)
               : status.setError(String.valueOf(KvException.unwrap(failure).getMessage()));

@@ -4,7 +4,6 @@ import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.ClientCertificate;
 import io.balsa.kv.rpc.DeferredCall;
 import io.balsa.kv.rpc.GrpcErrors;

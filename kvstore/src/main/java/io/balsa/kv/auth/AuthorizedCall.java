@@ -1,9 +1,9 @@
 package io.balsa.kv.auth;
 
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.AbortableCall;
+import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.model.NodeStoppedException;

@@ -5,7 +5,6 @@ import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
@@ -70,27 +69,7 @@ record EntryText(String type, String details) {
               command.getLeaseCheckpoint().getCheckpointsList().stream()
                   .map(checkpoint -> checkpoint.getID())
                   .toList());
-      case MEMBERS_BOOTSTRAP -> members(command.getMembersBootstrap().getMembersList());
-      case MEMBER_ADD ->
-          members(List.of(command.getMemberAdd().getMember()))
-              + (command.getMemberAdd().getMember().getIsLearner() ? " as a learner" : "");
-      case MEMBER_REMOVE -> Long.toHexString(command.getMemberRemove().getId());
-      case MEMBER_UPDATE ->
-          Long.toHexString(command.getMemberUpdate().getId())
-              + " to "
-              + String.join(",", command.getMemberUpdate().getPeerUrlsList());
-      case MEMBER_PROMOTE -> Long.toHexString(command.getMemberPromote().getId());
-      case MEMBER_REPLACE ->
-          Long.toHexString(command.getMemberReplace().getOldId())
-              + " by "
-              + Long.toHexString(command.getMemberReplace().getNewId());
-      case MEMBER_LEFT -> members(List.of(command.getMemberLeft().getMember()));
-      case MEMBER_PUBLISH ->
-          command.getMemberPublish().getName()
-              + " "
-              + Long.toHexString(command.getMemberPublish().getId())
-              + " at "
-              + String.join(",", command.getMemberPublish().getClientUrlsList());
+      case MEMBER_REMOVED -> Long.toHexString(command.getMemberRemoved().getId());
       case USER_ADD -> command.getUserAdd().getName();
       case USER_DELETE -> command.getUserDelete().getName();
       case USER_CHANGE_PASSWORD -> command.getUserChangePassword().getName();
@@ -174,16 +153,6 @@ record EntryText(String type, String details) {
       case REQUEST_TXN -> "txn";
       case REQUEST_NOT_SET -> "nothing";
     };
-  }
-
-  private static String members(List<Member> members) {
-    return members.stream()
-        .map(
-            member ->
-                Long.toHexString(member.getID())
-                    + " at "
-                    + String.join(",", member.getPeerURLsList()))
-        .collect(Collectors.joining(", "));
   }
 
   private static String leases(List<Long> ids) {

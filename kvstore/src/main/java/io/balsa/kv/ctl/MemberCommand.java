@@ -3,11 +3,13 @@ package io.balsa.kv.ctl;
 import com.google.protobuf.Message;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Ids;
+import io.balsa.kv.ctl.cluster.StatusScreen;
 import io.balsa.kv.ctl.output.FieldText;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.ctl.output.TextTable;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
@@ -16,13 +18,19 @@ import io.balsa.kv.proto.MemberListResponse;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberUpdateRequest;
 import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.MemberStatus;
+import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code balsactl member}. */
 @Command(
@@ -32,6 +40,8 @@ import picocli.CommandLine.Parameters;
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {MemberJoinCommand.class, MemberRemoveCommand.class, HelpCommand.class})
 final class MemberCommand {
+  @Spec private CommandSpec command = CommandSpec.create();
+
   /** How the member list is read. */
   enum Consistency {
     l,
@@ -70,6 +80,9 @@ final class MemberCommand {
     Printer printer = client.printer();
     if (printer.format() == Printer.Format.table) {
       printer.print(table, text -> {}, List.of());
+      if (!response.getMembersList().stream().allMatch(MemberList::isStarted)) {
+        explainPendingVoters(client);
+      }
       return BalsaCtl.SUCCESS;
     }
     printer.print(
@@ -78,6 +91,22 @@ final class MemberCommand {
             .simple(text -> table.rows().forEach(row -> text.line(String.join(", ", row))))
             .fields(text -> response.getMembersList().forEach(member -> fields(text, member))));
     return BalsaCtl.SUCCESS;
+  }
+
+  /** Writes to stderr, so that the table stays the same as that of etcdctl. */
+  private void explainPendingVoters(Client client) {
+    try {
+      client
+          .stub(AdminGrpc::newBlockingStub)
+          .clusterStatus(ClusterStatusRequest.getDefaultInstance())
+          .getMembersList()
+          .stream()
+          .filter(MemberStatus::getPendingVoter)
+          .forEach(
+              member -> command.commandLine().getErr().println(StatusScreen.pendingNote(member)));
+    } catch (StatusRuntimeException e) {
+      return; // The server is etcd, or the user may not read the status.
+    }
   }
 
   private static List<String> row(Member member) {

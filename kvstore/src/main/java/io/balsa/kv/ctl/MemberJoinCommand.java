@@ -3,12 +3,12 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.server.directory.DataDirectory;
-import io.balsa.kv.state.members.MemberRules;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -134,7 +134,7 @@ final class MemberJoinCommand implements Callable<Integer> {
       return;
     }
     MemberId id = new MemberId(listed.get().getID());
-    if (MemberRules.isStarted(listed.get())) {
+    if (MemberList.isStarted(listed.get())) {
       throw new CtlException(
           "member %s (%s) has run before, but its data isn't in %s. If the data is lost, run 'balsactl member remove %s' and repeat this command"
               .formatted(name, id, dataDir, id));

@@ -125,6 +125,10 @@ public final class MemberMetrics {
         "balsa_server_ready",
         "Whether this member has caught up since its start, and serves clients.",
         () -> isReady.getAsBoolean() ? 1 : 0);
+    gauge(
+        "balsa_server_pending_voters",
+        "Members that are listed as voters, but count towards no quorum until they have caught up.",
+        () -> member.replica().status().committedMembership().promotable().size());
     addStore(member.state(), quotaBytes);
     counter(
         "etcd_server_slow_apply_total",

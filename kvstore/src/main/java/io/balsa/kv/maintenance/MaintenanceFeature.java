@@ -37,8 +37,7 @@ public final class MaintenanceFeature implements Feature {
     this.checker = new ConsistencyChecker(context, peers, roundTrips);
     InitialDataCheck.serve(context.state(), peers);
     this.standby = new StandbyService(context.router());
-    this.service =
-        new MaintenanceService(context.router(), context.state(), quota, context::isLearner);
+    this.service = new MaintenanceService(context, quota);
   }
 
   @Override

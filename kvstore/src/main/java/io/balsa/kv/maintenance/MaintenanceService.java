@@ -21,6 +21,7 @@ import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
@@ -49,13 +50,12 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   /** A single thread, because a hash reads all data. Several at a time would delay the reads of other clients. */
   private final ReadPool hashes = new ReadPool("kv-hash", 1);
 
-  public MaintenanceService(
-      RequestRouter router, KvStateMachine state, QuotaEnforcer quota, BooleanSupplier isLearner) {
-    this.router = router;
-    this.state = state;
+  public MaintenanceService(MemberContext member, QuotaEnforcer quota) {
+    this.router = member.router();
+    this.state = member.state();
     this.quota = quota;
-    this.isLearner = isLearner;
-    this.snapshots = new SnapshotStreams(state);
+    this.isLearner = member::isLearner;
+    this.snapshots = new SnapshotStreams(state, member.members());
     this.downgrades = new DowngradeValidator(router, state);
   }
 

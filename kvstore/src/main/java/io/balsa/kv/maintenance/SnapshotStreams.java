@@ -6,6 +6,7 @@ import io.balsa.kv.maintenance.snapshot.SnapshotEncoder;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.SnapshotRequest.Format;
 import io.balsa.kv.proto.SnapshotResponse;
+import io.balsa.kv.request.MemberDirectory;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.rpc.StreamPump;
@@ -23,13 +24,15 @@ final class SnapshotStreams implements AutoCloseable {
   private static final int OPEN_MAX = 2;
 
   private final KvStateMachine state;
+  private final MemberDirectory members;
 
   /** One more thread than snapshots, so that a further request is refused at once. */
   private final ReadPool threads = new ReadPool("kv-snapshot", OPEN_MAX + 1);
 
   private final OpenSnapshots snapshots = new OpenSnapshots(OPEN_MAX, System::nanoTime);
 
-  SnapshotStreams(KvStateMachine state) {
+  SnapshotStreams(KvStateMachine state, MemberDirectory members) {
+    this.members = members;
     this.state = state;
   }
 
@@ -58,7 +61,8 @@ final class SnapshotStreams implements AutoCloseable {
     PublishedState now = state.retain();
     try {
       BboltEncoder database =
-          BboltEncoder.measure(EtcdExport.buckets(now), () -> failIfCancelled(call));
+          BboltEncoder.measure(
+              EtcdExport.buckets(now, members.members()), () -> failIfCancelled(call));
       return new SnapshotSource(
           database.open(),
           database.bytes(),

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 
 /**
  * How a member joined its cluster, and the members that it knew when its data directory was created. This information
- * is used until the replicated state contains a member list. Immutable.
+ * is used until the member's log contains a member list. Immutable.
  */
 public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrls) {
   /** The way a member joined. The names are part of the identity file's format. */

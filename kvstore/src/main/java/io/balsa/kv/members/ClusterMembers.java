@@ -1,74 +1,62 @@
 package io.balsa.kv.members;
 
-import static java.util.stream.Collectors.toUnmodifiableSet;
-
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberDirectory;
-import io.balsa.kv.state.ApplyListener;
-import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.request.NodeReplica;
+import io.balsa.raft.model.Membership;
 import java.util.List;
-import java.util.Set;
 
-/** The member list from the replicated state or, until that contains one, from {@link BootstrapInfo}. Thread-safe. */
-public final class ClusterMembers implements MemberDirectory, ApplyListener {
-  private final BootstrapInfo bootstrap;
-  private final KvStateMachine state;
-  private volatile MemberLists lists;
+/**
+ * The committed member list, as far as this member knows it. Until the log of a new member has reached the entry that
+ * added it, this is the list that the member knew at its start. Thread-safe.
+ */
+public final class ClusterMembers implements MemberDirectory {
+  private final MemberId self;
+  private final NodeReplica replica;
+  private final MemberList atStart;
 
-  private record MemberLists(
-      List<Member> members, boolean isReplicated, Set<Long> learners, Set<Long> removed) {}
+  /** The latest result of decoding the committed membership. */
+  private volatile MemberList decoded = new MemberList(Membership.NONE);
 
-  public ClusterMembers(BootstrapInfo bootstrap, KvStateMachine state) {
-    this.bootstrap = bootstrap;
-    this.state = state;
-    this.lists = read();
+  public ClusterMembers(MemberId self, MemberList atStart, NodeReplica replica) {
+    this.self = self;
+    this.replica = replica;
+    this.atStart = atStart;
   }
 
-  private MemberLists read() {
-    List<Member> applied = state.members();
-    List<Member> current = List.copyOf(applied.isEmpty() ? bootstrap.members() : applied);
-    return new MemberLists(
-        current,
-        !applied.isEmpty(),
-        current.stream()
-            .filter(Member::getIsLearner)
-            .map(Member::getID)
-            .collect(toUnmodifiableSet()),
-        Set.copyOf(state.removedMembers()));
+  MemberList list() {
+    MemberList committed = committed();
+    boolean isKnown =
+        committed.membership().contains(self.toNodeId()) || committed.wasRemoved(self);
+    return isKnown ? committed : atStart;
+  }
+
+  /** Returns the newest list that this member knows to be committed; empty while it knows none. */
+  MemberList committed() {
+    MemberList list = decoded;
+    Membership now = replica.isOpen() ? replica.status().committedMembership() : Membership.NONE;
+    if (list.membership() != now) {
+      list = new MemberList(now);
+      decoded = list;
+    }
+    return list;
   }
 
   @Override
   public List<Member> members() {
-    return lists.members;
+    return list().members();
   }
 
-  public boolean isReplicated() {
-    return lists.isReplicated;
+  @Override
+  public boolean isPendingVoter(MemberId id) {
+    return list().isPendingVoter(id);
   }
 
-  /** Clients never see a new voter as a learner, although Raft makes it a voter only after it has caught up. */
+  /** Cheap enough for every call of a client. */
   @Override
   public boolean isLearner(MemberId id) {
-    return lists.learners.contains(id.value());
-  }
-
-  /** Whether the id belongs to a current or removed member. */
-  public boolean isUsed(long id) {
-    return wasRemoved(id) || member(new MemberId(id)).isPresent();
-  }
-
-  public boolean wasRemoved(long id) {
-    return lists.removed.contains(id);
-  }
-
-  @Override
-  public void onMembersChanged() {
-    lists = read();
-  }
-
-  @Override
-  public void onRestored() {
-    lists = read();
+    MemberList list = committed();
+    return !list.membership().learners().isEmpty() && list.isLearner(id);
   }
 }

@@ -15,62 +15,41 @@ import io.balsa.kv.proto.MemberRemoveResponse;
 import io.balsa.kv.proto.MemberUpdateRequest;
 import io.balsa.kv.proto.MemberUpdateResponse;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.command.CommandDone;
-import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MemberAdd;
-import io.balsa.kv.proto.command.MemberPromote;
-import io.balsa.kv.proto.command.MemberRemove;
-import io.balsa.kv.proto.command.MemberUpdate;
+import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.CallerContext;
-import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.UnaryReply;
-import io.balsa.kv.state.members.MemberRules;
-import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.MembershipChange;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The Cluster service of the etcd v3 API. A call that changes the membership completes when this member has applied the
- * change to both the member list and Raft's membership. Handlers run on gRPC's event loops and don't block.
+ * The Cluster service of the etcd v3 API. A call that changes the member list completes when this member has applied the
+ * change. Handlers run on gRPC's event loops and don't block.
  */
 public final class ClusterService extends ClusterGrpc.ClusterImplBase {
-  /** The percentage of the leader's log that a learner must have before its promotion, as in etcd. */
-  private static final int READY_PERCENT = 90;
-
   private final MemberContext context;
   private final ClusterMembers members;
-  private final MembershipReconciler reconciler;
-  private final PeerRegistry peers;
-  private final Rules rules;
+  private final MemberChanger changer;
 
   /**
    * Settings for membership changes.
    *
    * @param strict whether to reject changes that endanger the quorum
-   * @param timeout how long a call waits for Raft's membership to match the changed member list
+   * @param timeout how long a call waits for other changes to complete
    */
   public record Rules(boolean strict, int learnersMax, Duration timeout) {}
 
-  ClusterService(
-      MemberContext context,
-      ClusterMembers members,
-      MembershipReconciler reconciler,
-      PeerRegistry peers,
-      Rules rules) {
+  ClusterService(MemberContext context, ClusterMembers members, MemberChanger changer) {
     this.context = context;
     this.members = members;
-    this.reconciler = reconciler;
-    this.peers = peers;
-    this.rules = rules;
+    this.changer = changer;
   }
 
   @Override
@@ -95,24 +74,15 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private CompletableFuture<MemberAddResponse> add(MemberAddRequest request) {
-    List<String> urls = MemberRequestValidator.urls(request.getPeerURLsList());
-    MemberId id = unusedId(urls);
+    List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
     Member added =
         Member.newBuilder()
-            .setID(id.value())
+            .setID(unusedId(urls).value())
             .addAllPeerURLs(urls)
             .setIsLearner(request.getIsLearner())
             .build();
-    KvCommand.Builder command =
-        CallerContext.command()
-            .setMemberAdd(
-                MemberAdd.newBuilder()
-                    .setMember(added)
-                    .setStrict(rules.strict)
-                    .setLearnersMax(rules.learnersMax));
-    requireQuorum(
-        command, MemberRequestValidator.canAddVoter(members(), self(), this::connectionAge));
-    return change(command, membership -> membership.contains(id.toNodeId()))
+    changer.rules().checkQuorumForAdding(added.getIsLearner());
+    return change(rules -> rules.add(added))
         .thenApply(
             done ->
                 MemberAddResponse.newBuilder()
@@ -126,7 +96,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private MemberId unusedId(List<String> urls) {
     long seconds = Instant.now().getEpochSecond();
     MemberId id = MemberId.ofAdded(urls, seconds);
-    while (members.isUsed(id.value())) {
+    while (members.committed().wasRemoved(id) || members.member(id).isPresent()) {
       id = MemberId.ofAdded(urls, ++seconds);
     }
     return id;
@@ -135,17 +105,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> observer) {
-    UnaryReply.send(observer, checked(() -> remove(request.getID())));
+    UnaryReply.send(observer, checked(() -> remove(new MemberId(request.getID()))));
   }
 
-  private CompletableFuture<MemberRemoveResponse> remove(long id) {
-    KvCommand.Builder command =
-        CallerContext.command()
-            .setMemberRemove(MemberRemove.newBuilder().setId(id).setStrict(rules.strict));
-    requireQuorum(
-        command, MemberRequestValidator.canRemove(members(), id, self(), this::connectionAge));
-    NodeId removed = new MemberId(id).toNodeId();
-    return change(command, membership -> !membership.contains(removed))
+  private CompletableFuture<MemberRemoveResponse> remove(MemberId id) {
+    changer.rules().checkQuorumForRemoving(id);
+    return change(rules -> rules.remove(id))
         .thenApply(
             done ->
                 MemberRemoveResponse.newBuilder()
@@ -161,17 +126,12 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private CompletableFuture<MemberUpdateResponse> update(MemberUpdateRequest request) {
-    boolean exists = members.member(new MemberId(request.getID())).isPresent();
-    if (!exists && !MemberRequestValidator.areUrls(request.getPeerURLsList())) {
+    MemberId id = new MemberId(request.getID());
+    if (members.member(id).isEmpty() && !MemberUrls.arePeerUrls(request.getPeerURLsList())) {
       throw KvError.MEMBER_NOT_FOUND.exception();
     }
-    KvCommand.Builder command =
-        CallerContext.command()
-            .setMemberUpdate(
-                MemberUpdate.newBuilder()
-                    .setId(request.getID())
-                    .addAllPeerUrls(MemberRequestValidator.urls(request.getPeerURLsList())));
-    return change(command, membership -> true)
+    List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
+    return change(rules -> rules.update(id, urls))
         .thenApply(
             done ->
                 MemberUpdateResponse.newBuilder()
@@ -183,60 +143,25 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
-    NodeStatus status = context.router().replica().status();
-    UnaryReply.send(observer, checked(() -> promote(request.getID(), status)));
+    UnaryReply.send(
+        observer,
+        change(rules -> rules.promote(new MemberId(request.getID())))
+            .thenApply(
+                done ->
+                    MemberPromoteResponse.newBuilder()
+                        .setHeader(header())
+                        .addAllMembers(members())
+                        .build()));
   }
 
-  private CompletableFuture<MemberPromoteResponse> promote(long id, NodeStatus status) {
-    NodeId learner = new MemberId(id).toNodeId();
-    Member member =
-        members.member(new MemberId(id)).orElseThrow(KvError.MEMBER_NOT_FOUND::exception);
-    if (!member.getIsLearner()) {
-      throw KvError.MEMBER_NOT_LEARNER.exception();
-    }
-    if (!status.isLeader()) {
-      throw (status.leader().isEmpty() ? KvError.NO_LEADER : KvError.LEADER_CHANGED).exception();
-    }
-    long matchIndex = status.matchIndex().getOrDefault(learner, 0L);
-    if (matchIndex * 100 < status.lastIndex() * READY_PERCENT) {
-      throw KvError.LEARNER_NOT_READY.exception();
-    }
-    KvCommand.Builder command =
-        CallerContext.command()
-            .setMemberPromote(MemberPromote.newBuilder().setId(id).setStrict(rules.strict));
-    requireQuorum(command, true);
-    return change(command, membership -> membership.voters().contains(learner))
-        .thenApply(
-            done ->
-                MemberPromoteResponse.newBuilder()
-                    .setHeader(header())
-                    .addAllMembers(members())
-                    .build());
-  }
-
-  /** Changes the member list, then waits until Raft's membership meets the condition. */
-  private CompletableFuture<Void> change(
-      KvCommand.Builder command, Predicate<Membership> condition) {
-    return context
-        .router()
-        .propose(command)
-        .thenAccept(result -> CommandResults.of(result, CommandDone.class))
-        .thenCompose(
-            done ->
-                reconciler.await(
-                    membership -> !membership.isJoint() && condition.test(membership),
-                    rules.timeout));
-  }
-
-  /** In strict mode, rejects changes that endanger the quorum. Like etcd, first requires enough started members. */
-  private void requireQuorum(KvCommand.Builder command, boolean keepsQuorum) {
-    Optional<KvError> refusal = MemberRules.strictRefusal(command, members());
-    if (refusal.isPresent()) {
-      throw refusal.get().exception();
-    }
-    if (rules.strict && !keepsQuorum) {
-      throw KvError.UNHEALTHY_CLUSTER.exception();
-    }
+  /** Checks the caller's permission at each attempt, after the read barrier. */
+  private CompletableFuture<Void> change(Function<MemberRules, MembershipChange> plan) {
+    Caller caller = CallerContext.caller();
+    return changer.change(
+        rules -> {
+          context.requireRoot(caller);
+          return Optional.of(plan.apply(rules));
+        });
   }
 
   /** Runs the call and converts any exception that it throws into a failed future. */
@@ -248,16 +173,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
   }
 
-  private Optional<Duration> connectionAge(Member member) {
-    return peers.connectionAge(new MemberId(member.getID()));
-  }
-
   private ResponseHeader.Builder header() {
     return context.router().header(0);
-  }
-
-  private long self() {
-    return context.self().value();
   }
 
   private List<Member> members() {

@@ -1,15 +1,21 @@
 package io.balsa.kv.members;
 
 import io.balsa.kv.model.HostAndPort;
+import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.UsageException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 
-/** Parses etcd's URL flags: comma-separated URLs with a host and a port. */
+/** Parses the URLs of members in flags and requests. Each URL has a host and a port. */
 public final class MemberUrls {
+  private static final int PEER_URLS_MAX = 16;
+
+  /** Enough for the longest host name. */
+  private static final int URL_LENGTH_MAX = 300;
 
   private MemberUrls() {}
 
@@ -41,6 +47,36 @@ public final class MemberUrls {
           "--" + flag + ": '" + text + "' isn't of the form http://host:port or https://host:port");
     }
     return url;
+  }
+
+  /**
+   * Returns the peer URLs of a request, distinct and sorted.
+   *
+   * @throws io.balsa.kv.model.KvException unless there are 1 to 16 URLs of the form {@code http(s)://host:port}
+   */
+  static List<String> ofRequest(Collection<String> urls) {
+    if (!arePeerUrls(urls)) {
+      throw KvError.MEMBER_BAD_URLS.exception();
+    }
+    return urls.stream().distinct().sorted().toList();
+  }
+
+  static boolean arePeerUrls(Collection<String> urls) {
+    return !urls.isEmpty()
+        && urls.size() <= PEER_URLS_MAX
+        && urls.stream().allMatch(MemberUrls::isPeerUrl);
+  }
+
+  private static boolean isPeerUrl(String text) {
+    try {
+      URI url = parseOne("peer-urls", text);
+      return text.length() <= URL_LENGTH_MAX
+          && url.getQuery() == null
+          && url.getRawFragment() == null
+          && HostAndPort.of(url).port() > 0;
+    } catch (UsageException e) {
+      return false;
+    }
   }
 
   public static boolean isTls(URI url) {

@@ -35,6 +35,15 @@ public final class PeerPortClient {
     return request(peer, MembersRequest.newBuilder().setReplacement(replacement).build(), timeout);
   }
 
+  /** Completes if the process at the URL is the one that requests this replacement. */
+  CompletableFuture<?> confirm(URI peer, Replacement replacement, Duration timeout) {
+    return request(peer, confirmation(replacement), timeout);
+  }
+
+  static MembersRequest confirmation(Replacement replacement) {
+    return MembersRequest.newBuilder().setConfirmation(replacement).build();
+  }
+
   private CompletableFuture<MembersResponse> request(
       URI peer, MembersRequest question, Duration timeout) {
     InetSocketAddress address = MemberUrls.unresolvedAddress(peer);

@@ -1,20 +1,17 @@
 package io.balsa.kv.members;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.balsa.kv.model.MemberId;
-import io.balsa.kv.proto.command.CommandDone;
-import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MemberReplace;
+import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CommandResults;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /**
  * Handles requests on the peer port from processes that aren't peers: tells removed members that they were removed,
@@ -23,15 +20,18 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe.
  */
 public final class PeerPortService implements UnknownPeerHandler {
-  private final long clusterId;
+  private final MemberContext context;
   private final ClusterMembers members;
-  private final RequestRouter router;
+  private final Function<Replacement, CompletableFuture<Void>> replacer;
   private final CompletableFuture<NodeId> removed = new CompletableFuture<>();
 
-  PeerPortService(MemberContext context, ClusterMembers members) {
-    this.clusterId = context.clusterId();
+  PeerPortService(
+      MemberContext context,
+      ClusterMembers members,
+      Function<Replacement, CompletableFuture<Void>> replacer) {
+    this.context = context;
     this.members = members;
-    this.router = context.router();
+    this.replacer = replacer;
   }
 
   /** Completes with the id of the reporting peer when a peer reports that this member was removed. */
@@ -41,11 +41,13 @@ public final class PeerPortService implements UnknownPeerHandler {
 
   @Override
   public boolean wasRemoved(NodeId node) {
-    try {
-      return members.wasRemoved(MemberId.of(node).value());
-    } catch (IllegalArgumentException e) {
-      return false; // Not a valid member id.
-    }
+    return members.list().removed().stream().anyMatch(id -> id.toNodeId().equals(node));
+  }
+
+  /** A member with a leader learns of new members from its log. */
+  @Override
+  public boolean admits(NodeId node) {
+    return !context.hasLeader() && node.value().matches("[0-9a-f]{16}");
   }
 
   @Override
@@ -61,41 +63,28 @@ public final class PeerPortService implements UnknownPeerHandler {
     } catch (InvalidProtocolBufferException e) {
       return CompletableFuture.failedFuture(e);
     }
-    if (request.hasReplacement()) {
-      return replace(request.getReplacement());
-    }
-    CompletableFuture<Void> barrier =
-        request.getLinearizable() ? router.readBarrier() : CompletableFuture.completedFuture(null);
-    return barrier.thenApply(passed -> list());
-  }
-
-  /** Completes when this member has applied the replacement. */
-  private CompletableFuture<Bytes> replace(Replacement request) {
-    if (request.getClusterId() != clusterId) {
-      return CompletableFuture.failedFuture(
-          new IllegalArgumentException(
-              "this member belongs to cluster " + Long.toHexString(clusterId)));
-    }
-    KvCommand.Builder command =
-        KvCommand.newBuilder()
-            .setMemberReplace(
-                MemberReplace.newBuilder()
-                    .setOldId(request.getOldId())
-                    .setNewId(request.getNewId()));
-    return router
-        .propose(command)
-        .thenApply(
-            result -> {
-              CommandDone unused = CommandResults.of(result, CommandDone.class);
-              return list();
-            });
-  }
-
-  private Bytes list() {
-    MembersResponse.Builder answer = MembersResponse.newBuilder().setClusterId(clusterId);
-    if (members.isReplicated()) {
-      answer.addAllMembers(members.members());
-    }
-    return Bytes.wrap(answer.build().toByteArray());
+    CompletableFuture<Void> done =
+        switch (request.getKindCase()) {
+          case REPLACEMENT -> replacer.apply(request.getReplacement());
+          case CONFIRMATION ->
+              CompletableFuture.failedFuture(
+                  new IllegalStateException("a running member has this URL"));
+          case LINEARIZABLE, KIND_NOT_SET ->
+              request.getLinearizable()
+                  ? context.router().readBarrier()
+                  : CompletableFuture.completedFuture(null);
+        };
+    return done.handle(
+        (passed, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
+          }
+          return Bytes.wrap(
+              MembersResponse.newBuilder()
+                  .setClusterId(context.clusterId())
+                  .addAllMembers(members.members())
+                  .build()
+                  .toByteArray());
+        });
   }
 }

@@ -16,6 +16,11 @@ public interface MemberDirectory {
     return members().stream().filter(member -> member.getID() == id.value()).findFirst();
   }
 
+  /** Whether the member is listed as a voter, but counts towards no quorum because it hasn't caught up yet. */
+  default boolean isPendingVoter(MemberId id) {
+    return false;
+  }
+
   /** Whether the member was added as a learner and hasn't been promoted. */
   default boolean isLearner(MemberId id) {
     return member(id).map(Member::getIsLearner).orElse(false);

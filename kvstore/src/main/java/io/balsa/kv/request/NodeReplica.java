@@ -29,7 +29,7 @@ public final class NodeReplica implements Replica {
   public void attach(RaftNode<KvResult> openNode) {
     node = openNode;
     listeners.forEach(openNode::addListener);
-    // MembershipReconciler is one of the listeners, and ends the process. The node needn't warn.
+    // MemberRemovals is one of the listeners, and ends the process. The node needn't warn.
     openNode.onRemoved(() -> {});
   }
 

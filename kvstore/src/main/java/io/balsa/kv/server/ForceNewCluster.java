@@ -1,11 +1,8 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.members.BootstrapInfo.Kind;
-import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.StartupException;
-import io.balsa.kv.proto.Member;
-import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MemberLeft;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
@@ -13,13 +10,11 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.driver.OfflineLog;
 import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.spi.LogStore;
 import java.security.SecureRandom;
-import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,10 +37,6 @@ final class ForceNewCluster {
    * The cluster id changes first, so that this member and the other members of the old cluster reject each other's
    * connections even while this member's log still contains the old membership. The others may be a majority of the old
    * cluster and could commit entries that conflict with the entries of the new cluster.
-   *
-   * One write appends two log entries: first a command that removes the other members from the member list, then the
-   * new Raft membership. The order matters, because a leader that has applied the membership entry changes the Raft
-   * membership to match the member list.
    */
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 
@@ -77,8 +68,8 @@ final class ForceNewCluster {
       log.warn(
           "--force-new-cluster: this member leaves cluster {} and becomes the only member of a new"
               + " cluster. Acknowledged writes that this member hasn't received are lost."
-              + " Never restart the other members with their old data: delete it, then add them as"
-              + " new members",
+              + " Don't restart the other members, but keep their data directories, which may hold"
+              + " such writes. Add them as new members with new directories",
           Long.toHexString(old.clusterId()));
       directory.changeIdentity(old.asOnlyMember(new SecureRandom().nextLong(), Kind.FORCING));
     }
@@ -117,18 +108,7 @@ final class ForceNewCluster {
           GroupId.DEFAULT,
           self.member().toNodeId(),
           Optional.of(applied),
-          List.of(memberLeftCommand(self)));
+          old -> new MemberList(old).dataWithOnly(self.member()));
     }
-  }
-
-  /** Returns the command that removes the other members. Its URLs are used only if the state has no member list yet. */
-  private static Bytes memberLeftCommand(MemberIdentity self) {
-    Member member =
-        self.origin().members().stream()
-            .filter(known -> known.getID() == self.member().value())
-            .findFirst()
-            .orElseGet(() -> Member.newBuilder().setID(self.member().value()).build());
-    return CommandCodec.encode(
-        KvCommand.newBuilder().setMemberLeft(MemberLeft.newBuilder().setMember(member)));
   }
 }

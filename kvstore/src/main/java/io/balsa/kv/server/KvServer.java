@@ -4,14 +4,11 @@ import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpHandler;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.StartupException;
-import io.balsa.kv.proto.command.CommandDone;
-import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MemberPublish;
-import io.balsa.kv.proto.command.MembersBootstrap;
+import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.InProcessChannel;
-import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
@@ -230,35 +227,16 @@ public final class KvServer implements AutoCloseable {
             "this port serves only gRPC; for HTTP, use " + config.urls().listenHttp() + "\n"));
   }
 
-  /**
-   * Publishes this member's name and client URLs, with retries. After a successful publication, the member has caught
-   * up with the leader and is ready. An initial member first proposes the initial member list.
-   */
+  /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
   private void publish() {
-    KvCommand.Builder published =
-        KvCommand.newBuilder()
-            .setMemberPublish(
-                MemberPublish.newBuilder()
-                    .setId(self.member().value())
-                    .setName(config.name())
-                    .addAllClientUrls(MemberUrls.texts(config.urls().advertiseClient())));
-    var unused =
-        bootstrapIfNeeded()
-            .thenCompose(bootstrapped -> member.router().propose(published))
-            .thenAccept(result -> CommandResults.of(result, CommandDone.class))
-            .whenComplete((done, failure) -> onPublished(failure));
-  }
-
-  private CompletableFuture<?> bootstrapIfNeeded() {
-    if (!self.origin().isFounder() || member.hasMembers()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    return member
-        .router()
-        .propose(
-            KvCommand.newBuilder()
-                .setMembersBootstrap(
-                    MembersBootstrap.newBuilder().addAllMembers(self.origin().members())));
+    Member published =
+        Member.newBuilder()
+            .setID(self.member().value())
+            .setName(config.name())
+            .addAllPeerURLs(MemberUrls.texts(config.urls().advertisePeer()))
+            .addAllClientURLs(MemberUrls.texts(config.urls().advertiseClient()))
+            .build();
+    var unused = member.publish(published).whenComplete((done, failure) -> onPublished(failure));
   }
 
   private void onPublished(@Nullable Throwable failure) {
@@ -271,8 +249,9 @@ public final class KvServer implements AutoCloseable {
       ready.completeExceptionally(failure);
     } else {
       log.warn(
-          "not ready yet: can't reach a majority of the members ({}). Retrying",
-          failure.getMessage());
+          "{}: {}. Retrying",
+          member.health().refusal().orElse("not ready"),
+          KvException.unwrap(failure).getMessage());
       CompletableFuture.delayedExecutor(PUBLISH_RETRY_MILLIS, TimeUnit.MILLISECONDS)
           .execute(this::publish);
     }

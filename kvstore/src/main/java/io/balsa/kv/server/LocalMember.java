@@ -18,10 +18,10 @@ import io.balsa.kv.maintenance.InitialDataCheck;
 import io.balsa.kv.maintenance.MaintenanceFeature;
 import io.balsa.kv.maintenance.QuotaEnforcer;
 import io.balsa.kv.members.ClusterMembers;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MembershipFeature;
 import io.balsa.kv.members.PeerPortClient;
-import io.balsa.kv.model.MemberId;
-import io.balsa.kv.model.MemoryPlan.Part;
+import io.balsa.kv.proto.Member;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.Feature;
@@ -39,6 +39,7 @@ import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.tls.MemberTls;
@@ -50,7 +51,7 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.spi.LogStore;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
@@ -109,9 +110,10 @@ final class LocalMember {
     this.self = self;
     KvStateMachine state = components.state(directory.state(), config.state());
     resources.add("the state", state::close);
-    this.members = new ClusterMembers(self.origin(), state);
-    rejectIfRemoved(directory);
     NodeReplica replica = createReplica();
+    KnownMembers known = directory.knownMembers();
+    replica.addListener(known::update);
+    this.members = new ClusterMembers(self.member(), known.list(), replica);
     RequestRouter router =
         new RequestRouter(
             components.replica(replica), self.clusterId(), self.member(), config.requestLimits());
@@ -174,7 +176,7 @@ final class LocalMember {
     if (config.consistency().atStart()) {
       InitialDataCheck.run(context, peers);
     }
-    return host.openGroup(GroupId.DEFAULT, state, initialVoters());
+    return host.openGroup(GroupId.DEFAULT, state, initialMembership());
   }
 
   private NodeReplica createReplica() {
@@ -223,15 +225,12 @@ final class LocalMember {
   }
 
   private MembershipFeature membership(MemberTls tls) {
-    MembershipFeature.PeerPort port =
-        new MembershipFeature.PeerPort(
-            config.urls().listenPeer().get(0),
-            config.reusePort(),
-            config.memory().bytes(Part.SEND_QUEUES),
-            tls.peerPort(),
-            config.peerTls().verifiesAddresses(),
-            new PeerPortClient(tls.toPeers()));
-    return new MembershipFeature(context, members, port, config.memberRules());
+    return new MembershipFeature(
+        context,
+        members,
+        tls.peerPort(config),
+        new PeerPortClient(tls.toPeers()),
+        config.memberRules());
   }
 
   private MemberMetrics metrics(SlowApplyLog timedState) {
@@ -273,14 +272,6 @@ final class LocalMember {
     return MemberLogStore.withoutFlush(dir);
   }
 
-  /** Throws if this member was removed from the cluster, but crashed before it recorded the removal. */
-  private void rejectIfRemoved(DataDirectory directory) {
-    if (members.wasRemoved(self.member().value())) {
-      directory.markRemoved();
-      throw new RemovedException(config.dataDir());
-    }
-  }
-
   private MemberContext context(
       KvStateMachine state,
       NodeReplica replica,
@@ -317,11 +308,11 @@ final class LocalMember {
         .start();
   }
 
-  /** Returns the initial voters of a new cluster. Empty for members that learn them from the log or the leader. */
-  private List<NodeId> initialVoters() {
+  /** Returns the membership of a new cluster. Empty for members that learn it from the log or the leader. */
+  private Membership initialMembership() {
     return self.origin().isFounder()
-        ? self.origin().peerUrls().keySet().stream().map(MemberId::toNodeId).toList()
-        : List.of();
+        ? MemberList.initial(self.origin().members())
+        : Membership.NONE;
   }
 
   private void completeWhenStopped(DataDirectory directory) {
@@ -382,10 +373,6 @@ final class LocalMember {
         feature -> resources.add("the streams of " + feature.name(), feature::endStreams));
   }
 
-  RequestRouter router() {
-    return context.router();
-  }
-
   RaftNode<KvResult> node() {
     return node;
   }
@@ -411,8 +398,7 @@ final class LocalMember {
     return new MemberHealth(context, gate);
   }
 
-  /** Whether the member list comes from the log instead of the flags. */
-  boolean hasMembers() {
-    return members.isReplicated();
+  CompletableFuture<Void> publish(Member published) {
+    return membership.publish(published);
   }
 }

@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
@@ -13,7 +14,6 @@ import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.discovery.ClusterDiscovery;
 import io.balsa.kv.server.tls.MemberTls;
-import io.balsa.kv.state.members.MemberRules;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,7 +157,7 @@ final class MemberBootstrap {
   }
 
   private void rejectIfStarted(Member self) {
-    if (MemberRules.isStarted(self)) {
+    if (MemberList.isStarted(self)) {
       throw new StartupException(
           "member "
               + new MemberId(self.getID())

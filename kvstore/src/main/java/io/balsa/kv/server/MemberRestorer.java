@@ -4,6 +4,7 @@ import io.balsa.kv.maintenance.SnapshotFiles;
 import io.balsa.kv.maintenance.snapshot.SavedState;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
@@ -219,7 +220,7 @@ public final class MemberRestorer {
           log,
           GroupId.DEFAULT,
           SNAPSHOT_ENTRY,
-          config.initialCluster().memberIds().stream().map(MemberId::toNodeId).toList());
+          MemberList.initial(members(config.initialCluster())));
     }
     directory.recordLogLocation();
     return StateFiles.startNewCluster(
@@ -227,7 +228,6 @@ public final class MemberRestorer {
         config.state(),
         new StateFiles.NewCluster(
             SNAPSHOT_ENTRY,
-            members(config.initialCluster()),
             alarms,
             revisions.standby(),
             revisions.bump(),

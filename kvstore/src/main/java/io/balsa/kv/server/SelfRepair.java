@@ -1,6 +1,7 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.members.BootstrapInfo;
+import io.balsa.kv.members.MemberReplacer;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
@@ -14,11 +15,11 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.server.tls.MemberTls;
-import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.raft.model.StorageException;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,14 +46,15 @@ import org.slf4j.LoggerFactory;
 public final class SelfRepair {
   /*
    * Repairing the files can't restore entries that the member has acknowledged and lost. Therefore the damaged member
-   * is replaced with a new member, which has acknowledged nothing. A command in the Raft log replaces the member. The
-   * other members must be able to commit this command without the damaged member. The new member becomes a voter when
+   * is replaced with a new member, which has acknowledged nothing. One membership change replaces the member. The
+   * other members must be able to commit this change without the damaged member. The new member becomes a voter when
    * it has caught up (docs/decisions/0014).
    *
    *   1. query the member list              if there is no response, the repair fails. If this member isn't in the
    *                                         list, it was removed from the cluster
    *   2. choose the id of the new member    and write it to the file "repair"; every restart continues this repair
-   *   3. propose the replacement            repeating it is harmless
+   *   3. request the replacement            from the leader, which calls back at this member's peer URL (MemberReplacer);
+   *                                         repeating it is harmless
    *   4. move the log aside and delete the other data
    *   5. write the new identity
    *   6. delete the file "repair"
@@ -139,14 +142,22 @@ public final class SelfRepair {
       }
       rejectRepeatedRepair(damage);
       log.error("the data of member {} is damaged; starting a repair: {}", self.member(), damage);
-      Set<URI> others = others(self, directory);
+      Set<URI> others = others(self, directory.knownMembers().list().members());
       if (others.isEmpty()) {
         throw repairFailed(damage, "there is no other member to copy the data from");
       }
       PeerPortClient peerPorts = new PeerPortClient(MemberTls.toPeers(config));
       MembersResponse members =
           query(
-              damage, others, peer -> peerPorts.requestMembers(peer, true, RESPONSE_TIMEOUT), self);
+              others,
+              peer -> peerPorts.requestMembers(peer, true, RESPONSE_TIMEOUT),
+              self,
+              failures ->
+                  repairFailed(
+                      damage,
+                      "no response from a majority of the members ("
+                          + failures
+                          + "). Start the other members first"));
       if (!contains(members, self.member()) && !isReplaced(members, pending)) {
         directory.markRemoved();
         throw new RemovedException(config.dataDir());
@@ -154,18 +165,38 @@ public final class SelfRepair {
       RepairRecord.PendingRepair repair = pending.orElseGet(() -> newRepair(self, members, damage));
       if (contains(members, self.member())) {
         repairRecord.begin(repair);
-        Replacement request = replacement(self, repair);
-        becomeReplacement(
-            directory,
-            repair,
-            query(
-                damage, others, peer -> peerPorts.replace(peer, request, RESPONSE_TIMEOUT), self));
+        becomeReplacement(directory, repair, replace(self, repair, members, peerPorts));
       } else {
         becomeReplacement(directory, repair, members);
       }
     } catch (IOException e) {
       throw new StartupException(
           "can't repair the damaged data in " + config.dataDir() + " (" + damage + "): " + e, e);
+    }
+  }
+
+  /** Asks the leader for the replacement, and confirms the request on the peer port meanwhile. */
+  private MembersResponse replace(
+      MemberIdentity self,
+      RepairRecord.PendingRepair repair,
+      MembersResponse members,
+      PeerPortClient peerPorts) {
+    Replacement request = replacement(self, repair);
+    MemberTls tls =
+        MemberTls.fromFiles(config).orElseGet(() -> MemberTls.in(config.dataDir(), config));
+    Duration timeout =
+        RESPONSE_TIMEOUT.plus(MemberReplacer.observationTime(config.raft().electionTimeout()));
+    try (Transport unused = tls.peerPort(config).confirm(request)) {
+      return query(
+          others(self, members.getMembersList()),
+          peer -> peerPorts.replace(peer, request, timeout),
+          self,
+          failures ->
+              repairFailed(
+                  repair.damage(),
+                  "the leader hasn't confirmed the replacement (" + failures + ")"));
+    } catch (InvalidConfigException e) {
+      throw repairFailed(repair.damage(), String.valueOf(e.getMessage()));
     }
   }
 
@@ -192,15 +223,13 @@ public final class SelfRepair {
             + "'; to recover manually, see 'balsactl log repair' and 'balsactl snapshot restore'");
   }
 
-  /** Returns the peer URLs of the other members from the state, the identity and the flags. */
-  private Set<URI> others(MemberIdentity self, DataDirectory directory) {
+  /** Returns the peer URLs of the other members from a member list and the flags. */
+  private Set<URI> others(MemberIdentity self, List<Member> members) {
     Set<String> urls = new LinkedHashSet<>();
-    membersInState(directory).stream()
+    members.stream()
         .filter(member -> member.getID() != self.member().value())
         .forEach(member -> urls.addAll(member.getPeerURLsList()));
-    self.origin().peerUrls().entrySet().stream()
-        .filter(member -> !member.getKey().equals(self.member()))
-        .forEach(member -> urls.addAll(member.getValue()));
+
     config.initialCluster().peerUrls().keySet().stream()
         .filter(name -> !name.equals(config.name()))
         .forEach(name -> urls.addAll(MemberUrls.texts(config.initialCluster().peerUrlsOf(name))));
@@ -210,25 +239,12 @@ public final class SelfRepair {
     return others;
   }
 
-  /** Returns the member list from the state; empty if the state is missing or damaged. */
-  private List<Member> membersInState(DataDirectory directory) {
-    if (Files.notExists(directory.state())) {
-      return List.of();
-    }
-    try (KvStateMachine state = KvStateMachine.open(directory.state(), config.state())) {
-      return state.members();
-    } catch (StorageException e) {
-      log.debug("can't read the member list from the state", e);
-      return List.of();
-    }
-  }
-
   /** Sends the request to one peer after the other until a member of this cluster responds. */
   private MembersResponse query(
-      String damage,
       Set<URI> others,
       Function<URI, CompletableFuture<MembersResponse>> request,
-      MemberIdentity self) {
+      MemberIdentity self,
+      Function<String, StartupException> onTimeout) {
     Instant deadline = clock.instant().plus(QUERY_TIMEOUT);
     List<String> failures = new ArrayList<>();
     do {
@@ -241,18 +257,14 @@ public final class SelfRepair {
           }
           failures.add(peer + " belongs to another cluster");
         } catch (CompletionException e) {
-          failures.add(peer + ": " + e.getCause());
+          failures.add(peer + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage());
         }
       }
       CompletableFuture.runAsync(
               () -> {}, CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS))
           .join();
     } while (clock.instant().isBefore(deadline));
-    throw repairFailed(
-        damage,
-        "no response from a majority of the members ("
-            + String.join("; ", failures)
-            + "). Start the other members first");
+    throw onTimeout.apply(String.join("; ", failures));
   }
 
   private RepairRecord.PendingRepair newRepair(

@@ -30,9 +30,6 @@ public interface ApplyListener {
 
   default void onLeaseCheckpointed(long id, long remainingSeconds) {}
 
-  /** Called when the member list or a member's URLs have changed. */
-  default void onMembersChanged() {}
-
   /** Called when a token is issued, and again if its log entry is replayed after a restart. */
   default void onTokenIssued(TokenIssue token) {}
 

@@ -44,11 +44,6 @@ final class ApplyListeners implements ApplyListener {
   }
 
   @Override
-  public void onMembersChanged() {
-    notifyEach(ApplyListener::onMembersChanged);
-  }
-
-  @Override
   public void onTokenIssued(TokenIssue token) {
     notifyEach(listener -> listener.onTokenIssued(token));
   }

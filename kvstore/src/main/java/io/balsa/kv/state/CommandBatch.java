@@ -35,7 +35,6 @@ import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.history.PublishedState;
-import io.balsa.kv.state.members.MemberCommands;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.MvccWriter;
 import io.balsa.kv.state.mvcc.RevisionEvents;
@@ -58,7 +57,6 @@ import io.balsa.raft.model.EntryId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -246,15 +244,7 @@ final class CommandBatch {
       case LEASE_REVOKE -> revoke(command.getLeaseRevoke());
       case LEASE_EXPIRE -> expire(command.getLeaseExpire());
       case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint());
-      case MEMBERS_BOOTSTRAP,
-          MEMBER_ADD,
-          MEMBER_REMOVE,
-          MEMBER_UPDATE,
-          MEMBER_PROMOTE,
-          MEMBER_LEFT,
-          MEMBER_REPLACE,
-          MEMBER_PUBLISH ->
-          changeMembers(command);
+      case MEMBER_REMOVED -> clearAlarmsOf(command.getMemberRemoved().getId());
       case ALARM -> applyAlarm(command.getAlarm());
       case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
       case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
@@ -466,13 +456,8 @@ final class CommandBatch {
     return emptyResponse();
   }
 
-  /** Also clears the alarms of removed members, because a removed member can't clear its own alarms. */
-  private Message changeMembers(KvCommand command) {
-    Set<Long> removed = MemberCommands.apply(command, rows);
-    alarms.active().stream()
-        .filter(alarm -> removed.contains(alarm.memberId()))
-        .forEach(this::clear);
-    notifications.add(ApplyListener::onMembersChanged);
+  private Message clearAlarmsOf(long member) {
+    alarms.active().stream().filter(alarm -> alarm.memberId() == member).forEach(this::clear);
     return emptyResponse();
   }
 

@@ -5,7 +5,6 @@ import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
 import io.balsa.kv.state.history.CompactionThread;
@@ -17,7 +16,6 @@ import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.history.RecentEvents;
 import io.balsa.kv.state.history.StateHash;
 import io.balsa.kv.state.history.StatePublisher;
-import io.balsa.kv.state.members.MemberTable;
 import io.balsa.kv.state.range.RangeCache;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.Alarms;
@@ -50,7 +48,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -59,7 +56,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated key-value state machine: MVCC keys, leases, members, alarms, users and roles.
+ * The replicated key-value state machine: MVCC keys, leases, alarms, users and roles.
  *
  * <p>Only the apply thread may call the methods of {@link DurableStateMachine}, except {@link #flush}. All other
  * methods may be called on any thread. They read the applied state and throw
@@ -237,16 +234,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   public AuthState auth() {
     return publisher.auth();
-  }
-
-  /** The members, ordered by unsigned id; empty until the cluster's first entries are applied. */
-  public List<Member> members() {
-    return publisher.read(now -> MemberTable.all(now.snapshot()));
-  }
-
-  /** The ids of all removed members. They are never reused. */
-  public SortedSet<Long> removedMembers() {
-    return publisher.read(now -> MemberTable.removed(now.snapshot()));
   }
 
   /** The size of the store on disk and in memtables, in bytes; never 0. */

@@ -1,7 +1,6 @@
 package io.balsa.kv.state;
 
 import io.balsa.kv.model.KvException;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
@@ -103,15 +102,10 @@ public final class StateFiles {
    *     revision fail instead of missing events
    */
   public record NewCluster(
-      EntryId applied,
-      List<Member> members,
-      List<Alarm> alarms,
-      boolean standby,
-      long bump,
-      boolean compact) {}
+      EntryId applied, List<Alarm> alarms, boolean standby, long bump, boolean compact) {}
 
   /**
-   * Converts a state into the initial state of a new cluster. Replaces the old cluster's members and alarms; keeps
+   * Converts a state into the initial state of a new cluster. Replaces the old cluster's alarms; keeps
    * keys, leases, users and roles. Returns the new revision.
    *
    * @throws IllegalArgumentException if the new revision would be too high
@@ -128,12 +122,9 @@ public final class StateFiles {
         writes.put(
             Tables.STATE,
             new AppliedStateRow(newCluster.applied(), revision, compacted, old.hash()).encode());
-        deleteAll(rows, Tables.allMembers(), writes);
-        deleteAll(rows, Tables.allRemovedMembers(), writes);
+
         deleteAll(rows, Tables.allAlarms(), writes);
-        newCluster
-            .members()
-            .forEach(member -> writes.put(Tables.member(member.getID()), member.toByteArray()));
+
         if (newCluster.standby()) {
           writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
         } else {

@@ -1,5 +1,5 @@
 /**
- * The replicated state: keys with all their revisions, leases, members, alarms, users and roles. This package applies
+ * The replicated state: keys with all their revisions, leases, alarms, users and roles. This package applies
  * committed commands and produces the same responses and events on every member.
  *
  * <p>The package depends on {@code kv.model}, the API's messages and raft-core's {@code model} and {@code spi}, but not
@@ -21,8 +21,6 @@
  *  │ index        key, newest first     ► superseded version without value                reads at old revisions  │
  *  │ leases       lease id              ► granted TTL, remaining TTL                      expiry by the leader    │
  *  │ attached     lease id, key         ►                                                 revocation              │
- *  │ members      member id             ► name, URLs, learner or voter                    member list             │
- *  │ removed      member id             ►                                                 no id is reused         │
  *  │ alarms       member id, alarm type ► origin: operator or member                      blocks commands         │
  *  │ users        name                  ► password hash, roles                            authorization           │
  *  │ roles        name                  ► permissions                                     authorization           │

@@ -6,21 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.ctl.Ctl;
-import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.StatusRequest;
-import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MemberAdd;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.Outcome;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -282,29 +281,86 @@ final class MemberChangesTest {
     assertThatThrownBy(() -> cluster.restart(0)).isInstanceOf(RemovedException.class);
   }
 
-  /** As if the leader had failed between updating the member list and changing Raft's membership. */
+  /** As kubeadm does it. None of the members has flushed its state since the cluster had one member. */
   @Test
-  void raftMembershipFollowsMemberList() throws Exception {
-    start(2);
-    Member learner =
-        Member.newBuilder().setID(77).addPeerURLs("http://127.0.0.1:1").setIsLearner(true).build();
-    KvCommand.Builder command =
-        KvCommand.newBuilder()
-            .setMemberAdd(MemberAdd.newBuilder().setMember(learner).setLearnersMax(1));
-    var outcome =
-        cluster
-            .member(1 - cluster.leader())
-            .node()
-            .propose(CommandCodec.encode(command))
-            .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    assertThat(outcome).isInstanceOf(Outcome.Committed.class);
-    for (int i = 0; i < 2; i++) {
-      KvServer member = cluster.member(i);
-      cluster.await(
-          () ->
-              member.node().status().membership().learners().contains(new MemberId(77).toNodeId()));
+  void grownClusterSurvivesPowerFailure() throws Exception {
+    start(1);
+    int unusedSecond = addVoter(0);
+    int third = addVoter(0);
+    long unused = client(third).put("k", "v");
+    List<Member> before = client(0).memberList(true).getMembersList();
+    cluster.cutPower();
+    cluster.restartAll();
+    for (int i = 0; i < 3; i++) {
+      assertThat(client(i).get("k")).isEqualTo("v");
+      assertThat(client(i).memberList(true).getMembersList()).isEqualTo(before);
     }
-    assertThat(client(0).memberRemove(77).getMembersList()).hasSize(2);
+  }
+
+  @Test
+  void learnerFollowsClusterWhoseMembersWereAllReplaced() throws Exception {
+    start(1);
+    int learner = cluster.reserveMember();
+    var unused = client(0).memberAdd(cluster.peerUrl(learner), true);
+    cluster.join(learner);
+    cluster.awaitReady(learner);
+    cluster.stop(learner);
+    int successor = addVoter(0);
+    assertThat(client(successor).memberRemove(id(0)).getMembersList()).hasSize(2);
+    cluster.stop(0);
+    assertThat(client(successor).put("k", "v")).isPositive();
+
+    cluster.restart(learner);
+    RangeRequest own = MemberClient.rangeRequest("k").toBuilder().setSerializable(true).build();
+    assertThat(client(learner).kv().range(own).getCount()).isEqualTo(1);
+  }
+
+  @Test
+  void memberWithTheOnlyCopyIsNotRemoved() throws Exception {
+    start(1);
+    long unused = client(0).put("k", "v");
+    var added = client(0).memberAdd("http://127.0.0.1:1", false);
+    assertFails(KvError.NOT_ENOUGH_STARTED_MEMBERS, () -> client(0).memberRemove(id(0)));
+    assertThat(
+            Ctl.expectSuccess(
+                    "member", "list", "-w", "table", "--endpoints=" + cluster.clientUrl(0))
+                .err())
+        .contains(new MemberId(added.getMember().getID()) + " is a pending voter");
+    cluster.stop(0);
+    cluster.restart(0);
+    assertThat(client(0).get("k")).isEqualTo("v");
+  }
+
+  @Test
+  void removalClearsTheAlarmsOfTheMember() throws Exception {
+    start(1);
+    long id = client(0).memberAdd("http://127.0.0.1:1", true).getMember().getID();
+    AlarmRequest raise =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.NOSPACE)
+            .setMemberID(id)
+            .build();
+    assertThat(client(0).maintenance().alarm(raise).getAlarmsCount()).isEqualTo(1);
+    assertThat(client(0).memberRemove(id).getMembersList()).hasSize(1);
+    cluster.await(
+        () ->
+            client(0).maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsCount() == 0);
+  }
+
+  @Test
+  void concurrentChangesAllTakeEffect() throws Exception {
+    start(3);
+    List<CompletableFuture<?>> changes = new ArrayList<>();
+    for (int i = 0; i < 3; i++) {
+      MemberClient client = client(i);
+      String url = "http://127.0.0.1:" + (i + 1);
+      changes.add(
+          CompletableFuture.runAsync(
+              () -> client.memberAdd(url, false), task -> new Thread(task).start()));
+    }
+    changes.forEach(CompletableFuture::join);
+    assertThat(names(0)).hasSize(6);
   }
 
   @Test

@@ -3,12 +3,14 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.members.PeerPort;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
+import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
@@ -18,6 +20,7 @@ import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -30,6 +33,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -51,7 +55,14 @@ final class SelfRepairTest {
 
   @BeforeEach
   void stopOneMember() throws Exception {
-    cluster = TestCluster.start(dir, 3, "--snapshot-count=60", "--snapshot-catchup-entries=50");
+    cluster =
+        TestCluster.start(
+            dir,
+            3,
+            "--snapshot-count=60",
+            "--snapshot-catchup-entries=50",
+            "--heartbeat-interval=50",
+            "--election-timeout=500");
     before = identity().member();
     put(0, 100, DAMAGED);
     cluster.stop(DAMAGED);
@@ -199,7 +210,7 @@ final class SelfRepairTest {
   @Test
   void outdatedDiskIsDetectedByHeartbeatAndRepairedAtNextStart() throws Exception {
     Path earlier = dir.resolve("earlier");
-    copy(cluster.dataDir(DAMAGED), earlier);
+    TestCluster.copy(cluster.dataDir(DAMAGED), earlier);
     cluster.restart(DAMAGED);
     put(0, 1, DAMAGED); // the leader now knows that this member has caught up
     cluster.stop(DAMAGED);
@@ -217,10 +228,61 @@ final class SelfRepairTest {
     assertRepaired();
   }
 
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> all = Files.walk(from)) {
-      for (Path path : (Iterable<Path>) all::iterator) {
-        Files.copy(path, to.resolve(from.relativize(path).toString()));
+  @Test
+  void damagedCopyDoesNotReplaceTheRunningMember() throws Exception {
+    TestCluster.copy(cluster.dataDir(DAMAGED), dir.resolve("copy"));
+    cluster.restart(DAMAGED);
+    assertThatThrownBy(this::repairCopyElsewhere)
+        .hasMessageContaining("member " + before + " is running at " + cluster.peerUrl(DAMAGED));
+    assertNotReplaced();
+  }
+
+  @Test
+  void damagedCopyDoesNotReplaceTheStoppedMember() throws Exception {
+    TestCluster.copy(cluster.dataDir(DAMAGED), dir.resolve("copy"));
+    assertThatThrownBy(this::repairCopyElsewhere)
+        .hasMessageContaining(
+            "doesn't reach the damaged member at its peer URL " + cluster.peerUrl(DAMAGED));
+    cluster.restart(DAMAGED);
+    assertNotReplaced();
+  }
+
+  private void repairCopyElsewhere() {
+    ServerConfig copy =
+        cluster.config(
+            DAMAGED,
+            "--data-dir=" + dir.resolve("copy"),
+            "--listen-peer-urls=http://127.0.0.1:" + TestPorts.next(1).get(0));
+    boolean unused =
+        new SelfRepair(copy, fastClock()).repair(new DataCorruptionException("no log"));
+  }
+
+  private void assertNotReplaced() {
+    try (MemberClient client = new MemberClient(cluster, DAMAGED)) {
+      assertThat(client.memberList(true).getMembersList())
+          .extracting(Member::getID)
+          .contains(before.value());
+    }
+  }
+
+  /** The first member of a cluster that has grown has no other member in its flags. */
+  @Test
+  void memberWithoutLogFindsMembersThatWereAddedLater() throws Exception {
+    try (TestCluster grown =
+        TestCluster.start(
+            dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
+      ServerConfig firstFlags = grown.config(0);
+      try (MemberClient client = new MemberClient(grown, 0)) {
+        for (int i = 1; i < 3; i++) {
+          var unused = client.memberAdd(grown.peerUrl(grown.reserveMember()), false);
+          grown.join(i);
+          grown.awaitReady(i);
+        }
+      }
+      grown.stop(0);
+      FileTree.delete(grown.dataDir(0).resolve("log"));
+      try (KvServer repaired = KvServer.start(firstFlags)) {
+        repaired.ready().get(30, TimeUnit.SECONDS);
       }
     }
   }
@@ -296,13 +358,17 @@ final class SelfRepairTest {
             .setOldId(pending.old().value())
             .setNewId(pending.replacement().value())
             .build();
-    URI peer = URI.create(cluster.peerUrl(2));
-    for (int time = 0; time < 2; time++) {
-      MembersResponse members =
-          new PeerPortClient(MemberTls.toPeers(cluster.config(0)))
-              .replace(peer, replacement, Duration.ofSeconds(20))
-              .join();
-      assertThat(members.getMembersList()).extracting(Member::getID).contains(4711L);
+    URI leader = URI.create(cluster.peerUrl(cluster.leader()));
+    PeerPort port =
+        new PeerPort(URI.create(cluster.peerUrl(DAMAGED)), false, 1 << 20, Optional.empty(), false);
+    try (Transport unused = port.confirm(replacement)) {
+      for (int time = 0; time < 2; time++) {
+        MembersResponse members =
+            new PeerPortClient(MemberTls.toPeers(cluster.config(0)))
+                .replace(leader, replacement, Duration.ofSeconds(20))
+                .join();
+        assertThat(members.getMembersList()).extracting(Member::getID).contains(4711L);
+      }
     }
   }
 

@@ -67,7 +67,6 @@ final class SnapshotStreamTest {
       try (KvStateMachine restored = KvStateMachine.open(state, KvStateConfig.DEFAULT)) {
         assertThat(restored.hashKv(0).hash()).isEqualTo(hash.getHash());
         assertThat(restored.events().currentRevision()).isEqualTo(hash.getHashRevision());
-        assertThat(restored.members()).hasSize(1);
       }
       awaitNoCapture();
     }

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.NodeStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -168,6 +172,31 @@ public final class TestCluster implements AutoCloseable {
   public void stop(int i) {
     member(i).close();
     members.set(i, null);
+  }
+
+  /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */
+  void cutPower() throws IOException {
+    for (int i = 0; i < size(); i++) {
+      copy(dataDir(i), dir.resolve("crashed" + i));
+    }
+    close();
+    for (int i = 0; i < size(); i++) {
+      members.set(i, null);
+      FileTree.delete(dataDir(i));
+      Files.move(dir.resolve("crashed" + i), dataDir(i));
+    }
+  }
+
+  /** Copies a directory, without the files that disappear meanwhile. */
+  static void copy(Path from, Path to) throws IOException {
+    try {
+      Files.copy(from, to);
+    } catch (NoSuchFileException renamed) {
+      return;
+    }
+    for (String name : Objects.requireNonNullElse(from.toFile().list(), new String[0])) {
+      copy(from.resolve(name), to.resolve(name));
+    }
   }
 
   public void restart(int i, String... moreFlags) throws Exception {

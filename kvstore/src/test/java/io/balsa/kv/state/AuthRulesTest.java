@@ -27,7 +27,6 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseRevokeResponse;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RequestOp;
@@ -35,8 +34,7 @@ import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
-import io.balsa.kv.proto.command.MemberPublish;
-import io.balsa.kv.proto.command.MembersBootstrap;
+import io.balsa.kv.proto.command.MemberRemoved;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -116,13 +114,7 @@ class AuthRulesTest {
   void commandsOfMembersNeedNoCaller() {
     enableAuth();
     assertThat(
-            kv.apply(
-                KvCommand.newBuilder()
-                    .setMembersBootstrap(
-                        MembersBootstrap.newBuilder().addMembers(Member.newBuilder().setID(5)))))
-        .isInstanceOf(CommandDone.class);
-    assertThat(
-            kv.apply(KvCommand.newBuilder().setMemberPublish(MemberPublish.newBuilder().setId(5))))
+            kv.apply(KvCommand.newBuilder().setMemberRemoved(MemberRemoved.newBuilder().setId(5))))
         .isInstanceOf(CommandDone.class);
     assertThat(as("u", leaseGrant(7))).isInstanceOf(LeaseGrantResponse.class);
     KvCommand.Builder onLease = KvCommand.newBuilder().setPut(putRequest("u/a", "v").setLease(7));

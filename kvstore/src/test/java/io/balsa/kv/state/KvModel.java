@@ -32,7 +32,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -49,7 +48,6 @@ final class KvModel {
   final TreeMap<Long, NavigableMap<ByteString, KeyValue>> states = new TreeMap<>();
   final TreeMap<Long, List<Event>> history = new TreeMap<>();
   final TreeMap<Long, LeaseRecord> leases = new TreeMap<>(Long::compareUnsigned);
-  private final Set<Long> members = new TreeSet<>();
 
   /** The keys and events of the current command. */
   private NavigableMap<ByteString, KeyValue> draft = new TreeMap<>(ORDER);
@@ -98,14 +96,7 @@ final class KvModel {
         case ALARM, AUTO_ALARM, SPACE_REPORT, DOWNGRADE ->
             throw new AssertionError("see AlarmRulesTest");
         case FOLLOWED_CHANGES -> throw new AssertionError("see StandbyRulesTest");
-        case MEMBERS_BOOTSTRAP, MEMBER_PUBLISH -> member(command);
-        case MEMBER_ADD,
-            MEMBER_REMOVE,
-            MEMBER_UPDATE,
-            MEMBER_PROMOTE,
-            MEMBER_LEFT,
-            MEMBER_REPLACE ->
-            throw new AssertionError("see MemberRulesTest");
+        case MEMBER_REMOVED -> CommandDone.newBuilder().setHeader(header()).build();
         case AUTH_ENABLE,
             AUTH_DISABLE,
             USER_ADD,
@@ -142,15 +133,6 @@ final class KvModel {
       leases.computeIfPresent(
           point.getID(),
           (id, old) -> new LeaseRecord(id, old.grantedTtlSeconds(), point.getRemainingTTL()));
-    }
-    return CommandDone.newBuilder().setHeader(header()).build();
-  }
-
-  private Message member(KvCommand command) {
-    if (command.hasMemberPublish()) {
-      refuseIf(!members.contains(command.getMemberPublish().getId()), KvError.MEMBER_NOT_FOUND);
-    } else if (members.isEmpty()) {
-      command.getMembersBootstrap().getMembersList().forEach(m -> members.add(m.getID()));
     }
     return CommandDone.newBuilder().setHeader(header()).build();
   }

@@ -7,7 +7,6 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
-import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
@@ -15,8 +14,7 @@ import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
-import io.balsa.kv.proto.command.MemberPublish;
-import io.balsa.kv.proto.command.MembersBootstrap;
+import io.balsa.kv.proto.command.MemberRemoved;
 import io.balsa.kv.state.rows.VersionRow;
 import java.util.List;
 import java.util.Random;
@@ -78,14 +76,7 @@ final class RandomCommands {
               .setTerm(term - random.nextInt(2))
               .addCheckpoints(point.setRemainingTTL(random.nextInt(50))));
     }
-    if (dice == 98) {
-      return command.setMembersBootstrap(
-          MembersBootstrap.newBuilder()
-              .addMembers(Member.newBuilder().setID(0))
-              .addMembers(Member.newBuilder().setID(1)));
-    }
-    return command.setMemberPublish(
-        MemberPublish.newBuilder().setId(random.nextInt(3)).setName("m"));
+    return command.setMemberRemoved(MemberRemoved.newBuilder().setId(random.nextInt(3)));
   }
 
   private long lease() {

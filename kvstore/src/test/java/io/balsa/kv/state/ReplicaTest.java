@@ -36,7 +36,6 @@ class ReplicaTest {
         long past = Math.max(one.events().compactedRevision(), one.events().currentRevision() - 9);
         assertThat(other.hashKv(past)).isEqualTo(one.hashKv(past));
         assertThat(other.leases().all()).isEqualTo(one.leases().all());
-        assertThat(other.members()).isEqualTo(one.members());
       }
       assertThat(one.hashKv(0)).isNotEqualTo(one.hashKv(one.events().compactedRevision()));
     }

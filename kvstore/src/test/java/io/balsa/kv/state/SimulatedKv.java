@@ -106,7 +106,6 @@ public final class SimulatedKv implements StateMachine<KvResult> {
         seen.add(range(view, commands));
         seen.add(kv.state.hashKv(0));
         seen.add(kv.state.leases().all());
-        seen.add(kv.state.members());
       }
       return seen;
     }

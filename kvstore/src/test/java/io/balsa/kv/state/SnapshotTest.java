@@ -93,7 +93,6 @@ class SnapshotTest {
     }
     assertThat(target.hashKv(0)).isEqualTo(source.hashKv(0));
     assertThat(target.leases().all()).isEqualTo(source.leases().all());
-    assertThat(target.members()).isEqualTo(source.members());
   }
 
   @Test

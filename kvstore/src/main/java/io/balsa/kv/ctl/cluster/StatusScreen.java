@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Locale;
 
 /** The state of a cluster as text, for {@code balsactl top}. Stateless. */
-final class StatusScreen {
+public final class StatusScreen {
   private static final int ELECTIONS = 3;
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
@@ -49,6 +49,9 @@ final class StatusScreen {
     status.getMembersList().forEach(member -> rows.add(row(member, nowMillis)));
     Output.columns(out, rows);
     for (MemberStatus member : status.getMembersList()) {
+      if (member.getPendingVoter()) {
+        out.print("\n" + pendingNote(member) + "\n");
+      }
       if (!member.getError().isEmpty()) {
         out.print("\n" + name(member) + " doesn't answer: " + member.getError() + "\n");
       }
@@ -70,6 +73,10 @@ final class StatusScreen {
     return text.toString();
   }
 
+  public static String pendingNote(MemberStatus member) {
+    return name(member) + " is a pending voter: it counts towards no quorum until it has caught up";
+  }
+
   private static String summary(ClusterStatusResponse status, long nowMillis, ZoneId zone) {
     long answering = status.getMembersList().stream().filter(MemberStatus::hasDetails).count();
     return "%s  %d of %d members up, %s, %d leases"
@@ -89,10 +96,11 @@ final class StatusScreen {
       return List.of(name(member), "down", lag(member));
     }
     MemberDetails details = member.getDetails();
-    boolean isLearner = member.getMember().getIsLearner();
+    String role =
+        member.getPendingVoter() ? "pending" : details.getRole().name().toLowerCase(Locale.ROOT);
     return List.of(
         name(member),
-        isLearner ? "learner" : details.getRole().name().toLowerCase(Locale.ROOT),
+        member.getMember().getIsLearner() ? "learner" : role,
         lag(member),
         Long.toString(details.getRevision()),
         Output.bytes(details.getDbSize()),

@@ -13,7 +13,6 @@ import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.history.EtcdKeyValue;
 import io.balsa.kv.state.history.PublishedState;
-import io.balsa.kv.state.members.MemberTable;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.EventRow;
@@ -58,7 +57,7 @@ public final class EtcdExport {
   }
 
   /** Returns the buckets in ascending order of their names. */
-  public static List<BboltBucket> buckets(PublishedState state) {
+  public static List<BboltBucket> buckets(PublishedState state, List<Member> members) {
     EtcdExport export = new EtcdExport(state);
     return List.of(
         export.alarms(),
@@ -68,8 +67,8 @@ public final class EtcdExport {
         BboltBucket.of(EtcdSchema.CLUSTER, List.of()),
         export.history(),
         export.leases(),
-        export.members(),
-        export.removedMembers(),
+        members(members),
+        BboltBucket.of(EtcdSchema.MEMBERS_REMOVED, List.of()),
         export.meta());
   }
 
@@ -176,10 +175,10 @@ public final class EtcdExport {
             .toByteArray());
   }
 
-  private BboltBucket members() {
+  private static BboltBucket members(List<Member> members) {
     return sorted(
         EtcdSchema.MEMBERS,
-        MemberTable.all(state.snapshot()).stream()
+        members.stream()
             .map(member -> entry(Long.toHexString(member.getID()), json(member)))
             .toList());
   }
@@ -200,14 +199,6 @@ public final class EtcdExport {
     JsonArray array = new JsonArray();
     texts.forEach(array::add);
     return array;
-  }
-
-  private BboltBucket removedMembers() {
-    return sorted(
-        EtcdSchema.MEMBERS_REMOVED,
-        MemberTable.removed(state.snapshot()).stream()
-            .map(id -> entry(Long.toHexString(id), EtcdSchema.bytes("removed")))
-            .toList());
   }
 
   private BboltBucket meta() {

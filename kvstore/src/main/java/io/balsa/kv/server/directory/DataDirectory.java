@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * identity     cluster and member that own the data
  * removed      exists if the member was removed from its cluster
+ * members      a recent member list, see KnownMembers
  * lock         locked by the running process
  * log/         Raft log, unless --wal-dir names another directory
  * log.location where the Raft log is, see LogLocation
@@ -228,7 +229,7 @@ public final class DataDirectory implements AutoCloseable {
                 + dir
                 + " isn't a Balsa data directory: it contains '"
                 + unknown.get()
-                + "' but no identity file. Choose an empty directory");
+                + "' but no identity file. Check --data-dir. If the directory belongs to a member, keep it and restore its file 'identity'");
       }
     }
   }
@@ -285,6 +286,10 @@ public final class DataDirectory implements AutoCloseable {
 
   public MemberIdentity identity() {
     return identity;
+  }
+
+  public KnownMembers knownMembers() {
+    return new KnownMembers(disk, dir, identity);
   }
 
   /** Replaces the identity; durable on return. */

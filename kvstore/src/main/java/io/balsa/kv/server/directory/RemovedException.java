@@ -9,9 +9,9 @@ public final class RemovedException extends StartupException {
   /** The message starts with etcd's text. */
   public RemovedException(java.nio.file.Path dataDir) {
     super(
-        "the member has been permanently removed from the cluster. To use this host again, delete the data"
-            + " directory "
+        "the member has been permanently removed from the cluster. The other members hold the data. To use"
+            + " this host again, move the data directory "
             + dataDir
-            + ", add a new member (etcdctl member add) and start it with --initial-cluster-state=existing");
+            + " away, add a new member (etcdctl member add) and start it with --initial-cluster-state=existing");
   }
 }

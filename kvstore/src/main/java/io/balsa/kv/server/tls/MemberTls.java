@@ -1,6 +1,8 @@
 package io.balsa.kv.server.tls;
 
+import io.balsa.kv.members.PeerPort;
 import io.balsa.kv.model.HostAndPort;
+import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.TlsFlags;
@@ -124,8 +126,13 @@ public final class MemberTls {
     return clientPort;
   }
 
-  /** Returns the contexts for connections between members; empty if this member has no certificate for them. */
-  public Optional<TlsContexts> peerPort() {
-    return peerPort;
+  /** Returns the settings of the peer port, with this member's certificate for it. */
+  public PeerPort peerPort(ServerConfig config) {
+    return new PeerPort(
+        config.urls().listenPeer().get(0),
+        config.reusePort(),
+        config.memory().bytes(Part.SEND_QUEUES),
+        peerPort,
+        config.peerTls().verifiesAddresses());
   }
 }

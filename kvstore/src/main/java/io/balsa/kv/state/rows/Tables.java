@@ -16,8 +16,6 @@ public final class Tables {
    *   'I' | key, escaped | ~revision (8) | ~sub(4) ->  the version that the event there superseded    (VersionRow)
    *   'E' | lease id (8)                           ->  granted TTL (8) | remaining TTL (8)            (LeaseTable)
    *   'A' | lease id (8) | key                     ->  empty: the key is attached to the lease        (LeaseTable)
-   *   'P' | member id (8)                          ->  Member                                         (MemberTable)
-   *   'Q' | member id (8)                          ->  empty: the member was removed                  (MemberTable)
    *   'W' | member id (8) | alarm type (4)         ->  the alarm's origin (1)                         (AlarmTable)
    *   'U' | user name                              ->  UserRow                                        (AuthTable)
    *   'R' | role name                              ->  Role                                           (AuthTable)
@@ -42,8 +40,6 @@ public final class Tables {
 
   private static final byte LEASES = 'E';
   private static final byte ATTACHED = 'A';
-  private static final byte MEMBERS = 'P';
-  private static final byte REMOVED_MEMBERS = 'Q';
   private static final byte ALARMS = 'W';
   private static final byte USERS = 'U';
   private static final byte ROLES = 'R';
@@ -226,22 +222,6 @@ public final class Tables {
 
   static ByteString attachedKey(byte[] row) {
     return ByteString.copyFrom(row, ID_BYTES, row.length - ID_BYTES);
-  }
-
-  public static byte[] member(long id) {
-    return withId(MEMBERS, id);
-  }
-
-  public static Span allMembers() {
-    return table(MEMBERS);
-  }
-
-  public static byte[] removedMember(long id) {
-    return withId(REMOVED_MEMBERS, id);
-  }
-
-  public static Span allRemovedMembers() {
-    return table(REMOVED_MEMBERS);
   }
 
   static byte[] alarm(long memberId, int type) {

@@ -15,7 +15,6 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.User;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.MembersBootstrap;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.history.PublishedState;
@@ -90,13 +89,7 @@ final class EtcdExportTest {
             kv.compact(2),
             kv.apply(userAdd("ann")),
             kv.apply(userAdd("Zoe")),
-            kv.apply(KvCommand.newBuilder().setAlarm(raise(-2, AlarmType.NOSPACE))),
-            kv.apply(
-                KvCommand.newBuilder()
-                    .setMembersBootstrap(
-                        MembersBootstrap.newBuilder()
-                            .addMembers(member(0xa).addClientURLs("http://c:2379"))
-                            .addMembers(member(-2).setIsLearner(true)))));
+            kv.apply(KvCommand.newBuilder().setAlarm(raise(-2, AlarmType.NOSPACE))));
     assertThat(results).doesNotHaveAnyElementsOfTypes(KvError.class);
 
     Content file = export();
@@ -194,7 +187,14 @@ final class EtcdExportTest {
   }
 
   private static Content export(PublishedState state) throws IOException {
-    BboltEncoder encoder = BboltEncoder.measure(EtcdExport.buckets(state), () -> {});
+    BboltEncoder encoder =
+        BboltEncoder.measure(
+            EtcdExport.buckets(
+                state,
+                List.of(
+                    member(0xa).addClientURLs("http://c:2379").build(),
+                    member(-2).setIsLearner(true).build())),
+            () -> {});
     try (InputStream in = encoder.open()) {
       return BboltChecker.check(in.readAllBytes());
     }

@@ -136,7 +136,8 @@ final class EtcdSnapshotTest {
     Path file = dir.resolve("snapshot.db");
     try (KvFixture kv = new KvFixture()) {
       PublishedState state = kv.machine.retain();
-      try (InputStream content = BboltEncoder.measure(EtcdExport.buckets(state), () -> {}).open()) {
+      try (InputStream content =
+          BboltEncoder.measure(EtcdExport.buckets(state, List.of()), () -> {}).open()) {
         Files.write(file, content.readAllBytes());
       } finally {
         state.snapshot().close();

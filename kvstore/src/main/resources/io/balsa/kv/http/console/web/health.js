@@ -14,12 +14,15 @@ export const writesPerSecond = (status) =>
 /** Whether a member lacks more than the writes of the last second. */
 export const isBehind = ({ behind }, status) => number(behind) > Math.max(LAG_MIN, writesPerSecond(status));
 
+/** The members that count towards the quorum. */
+export const votersOf = (status) => status.members.filter((one) => !one.member.isLearner && !one.pending_voter);
+
 /** How many voters may fail before writes stop. */
 export const tolerance = (voters) => Math.floor((voters - 1) / 2);
 
 /** Returns { level: 'warn' or 'bad', title, advice } for each condition, the worst first. An alarm adds itself. */
 export function assess(status) {
-  const voters = status.members.filter(({ member }) => !member.isLearner);
+  const voters = votersOf(status);
   const silent = status.members.filter(({ error, member }) => error && member.name);
   const silentVoters = voters.filter(({ error }) => error);
   const findings = [...alarms(status)];
@@ -28,7 +31,14 @@ export function assess(status) {
   } else if (silent.length > 0) {
     findings.push(incomplete(voters.length, silent, silentVoters));
   }
-  if (status.members.some(({ member }) => !member.name)) {
+  for (const member of status.members.filter((one) => one.pending_voter && !one.error)) {
+    findings.push({
+      level: 'warn',
+      title: `${titles([member])} doesn’t vote yet`,
+      advice: 'It is copying the data, and counts towards the quorum once it has caught up.',
+    });
+  }
+  if (status.members.some(({ member, error }) => !member.name && error)) {
     findings.push({
       level: 'warn',
       title: 'A new member hasn’t started yet',

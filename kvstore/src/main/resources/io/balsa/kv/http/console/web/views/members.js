@@ -2,11 +2,9 @@ import { html } from '../lit/lit-html.js';
 import { call } from '../api.js';
 import { leader, nameOf, self, titleOf } from '../cluster.js';
 import { duration, hexId, number, plural } from '../format.js';
-import { tolerance } from '../health.js';
+import { tolerance, votersOf } from '../health.js';
 import { ask } from '../parts/dialog.js';
 import { role } from './overview.js';
-
-const voters = (status) => status.members.filter(({ member }) => !member.isLearner);
 
 const mayFail = (count) => (tolerance(count) > 0 ? `${plural(tolerance(count), 'member')} may fail` : 'no member may fail');
 
@@ -56,7 +54,7 @@ function lead({ member }) {
 }
 
 function promote({ member }, status) {
-  const after = voters(status).length + 1;
+  const after = votersOf(status).length + 1;
   ask({
     title: `Promote ${titleOf(member)}?`,
     text: `It becomes a voter. The cluster then has ${plural(after, 'voter')}: ${mayFail(after)}.`,
@@ -66,7 +64,7 @@ function promote({ member }, status) {
 }
 
 function remove({ member }, status) {
-  const after = voters(status).length - (member.isLearner ? 0 : 1);
+  const after = votersOf(status).filter((voter) => voter.member !== member).length;
   ask({
     title: `Remove ${titleOf(member)}?`,
     text: `It leaves the cluster for good and stops. To return, it must be added again, with an empty data directory. The cluster then has ${plural(after, 'voter')}: ${mayFail(after)}.`,
@@ -92,7 +90,7 @@ export function members({ status }) {
 function row(one, status) {
   const { member, details } = one;
   const running = details ? duration((Date.now() - number(details.started_unix_ms)) / 1000) : '–';
-  const mayLead = details && !member.isLearner && leader() && one !== leader();
+  const mayLead = details && votersOf(status).includes(one) && leader() && one !== leader();
   return html`<tr class=${details ? '' : 'silent'}>
     <th scope="row"><span class="name">${titleOf(member)}</span> ${role(one, status)} ${one === self() ? html`<small>this page</small>` : ''}</th>
     <td data-label="ID" class="code">${hexId(member.ID)}</td>

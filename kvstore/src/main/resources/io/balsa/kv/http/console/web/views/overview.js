@@ -2,7 +2,7 @@ import { html } from '../lit/lit-html.js';
 import { call } from '../api.js';
 import { leader, nameOf, self, titleOf } from '../cluster.js';
 import { ago, count, duration, millis, moment, number, plural, rate, size } from '../format.js';
-import { assess, fill, isBehind, lag, tolerance } from '../health.js';
+import { assess, fill, isBehind, lag, tolerance, votersOf } from '../health.js';
 import { chart, sum } from '../parts/chart.js';
 import { ask } from '../parts/dialog.js';
 import { notice } from '../parts/message.js';
@@ -36,7 +36,7 @@ function headline(status) {
   if (findings.length > 0) {
     return findings.map(({ level, title, advice, alarm }) => notice(level, title, advice, alarm ? disarmButton(alarm) : ''));
   }
-  const voters = status.members.filter(({ member }) => !member.isLearner).length;
+  const voters = votersOf(status).length;
   const title =
     status.members.length === 1 ? 'The only member is healthy' : `All ${status.members.length} members are in sync`;
   const spare = tolerance(voters);
@@ -78,11 +78,11 @@ function row(member, status) {
   </tr>`;
 }
 
-export function role({ member, details }, status) {
+export function role({ member, details, pending_voter }, status) {
   if (member.ID === status.leader) {
     return html`<span class="badge leader">leader</span>`;
   }
-  const text = member.isLearner ? 'learner' : details?.role === 'CANDIDATE' ? 'candidate' : details ? 'follower' : 'no answer';
+  const text = member.isLearner ? 'learner' : pending_voter ? 'pending voter' : details?.role === 'CANDIDATE' ? 'candidate' : details ? 'follower' : 'no answer';
   return html`<span class="badge ${details ? '' : 'bad'}">${text}</span>`;
 }
 

@@ -1,0 +1,84 @@
+package io.balsa.kv.members;
+
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.MemberRemoved;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.transport.netty.NettyTransport;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Acts on committed removals: disconnects the removed members, clears their alarms, and detects the removal of this
+ * member. Every action can be repeated. Thread-safe; no method blocks.
+ */
+final class MemberRemovals {
+  private static final Logger log = LoggerFactory.getLogger(MemberRemovals.class);
+
+  /** How long a removed member keeps running, so that it can respond to its clients' last calls. */
+  private static final long STOP_DELAY_MILLIS = 500;
+
+  /** How long a removed member stays a peer, so that it learns of its removal and can transfer its leadership. */
+  private static final int GRACE_ELECTION_TIMEOUTS = 3;
+
+  private final MemberContext context;
+  private final ClusterMembers members;
+  private final NettyTransport transport;
+  private final CompletableFuture<Void> removed = new CompletableFuture<>();
+
+  MemberRemovals(MemberContext context, ClusterMembers members, NettyTransport transport) {
+    this.context = context;
+    this.members = members;
+    this.transport = transport;
+  }
+
+  /** Completes shortly after this member has learned of its removal. The remaining voters then hold all data. */
+  CompletableFuture<Void> removed() {
+    return removed;
+  }
+
+  void onStatus(NodeStatus status) {
+    MemberList list = members.committed();
+    if (list.removed().isEmpty()) {
+      return;
+    }
+    if (list.wasRemoved(context.self()) && !status.isLeader()) {
+      stopSoon();
+    }
+    long graceMillis = GRACE_ELECTION_TIMEOUTS * context.electionTimeout().toMillis();
+    CompletableFuture.delayedExecutor(graceMillis, TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(() -> list.removed().forEach(id -> transport.removePeer(id.toNodeId())));
+    if (status.isLeader()) {
+      var unused = context.router().readBarrier().thenRun(() -> clearAlarms(list));
+    }
+  }
+
+  /** Handles a peer's report that this member was removed. This member's own log may never contain the removal. */
+  void onReported(NodeId reporter) {
+    log.warn("this member was removed from the cluster, according to {}; stopping", reporter);
+    stopSoon();
+  }
+
+  private void stopSoon() {
+    var unused = removed.completeOnTimeout(null, STOP_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /** A removed member can't clear its own alarms. If a proposal fails, the next leader repeats it. */
+  private void clearAlarms(MemberList list) {
+    for (Alarm alarm : context.state().alarms().active()) {
+      if (list.wasRemoved(new MemberId(alarm.memberId()))) {
+        var unused =
+            context
+                .router()
+                .propose(
+                    KvCommand.newBuilder()
+                        .setMemberRemoved(MemberRemoved.newBuilder().setId(alarm.memberId())));
+      }
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package io.balsa.kv.server.directory;
+
+import io.balsa.kv.members.MemberList;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Membership;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code members}: a recent membership, which tells a member where to find the others while it can't read its
+ * log. It may be outdated or missing, and no decision depends on it. Thread-safe.
+ */
+public final class KnownMembers {
+  private static final Logger log = LoggerFactory.getLogger(KnownMembers.class);
+  private static final String FILE = "members";
+
+  private final Disk disk;
+  private final Path dir;
+  private final MemberIdentity self;
+
+  /** The content of the file, or else the members of the identity. */
+  private Membership known;
+
+  public KnownMembers(Disk disk, Path dir, MemberIdentity self) {
+    this.disk = disk;
+    this.dir = dir;
+    this.self = self;
+    this.known =
+        read()
+            .filter(this::containsSelf)
+            .orElseGet(() -> MemberList.initial(self.origin().members()));
+  }
+
+  public synchronized MemberList list() {
+    return new MemberList(known);
+  }
+
+  /** Stores the newest membership in the log, if it is committed and contains this member. Blocks; logs a failure. */
+  public synchronized void update(NodeStatus status) {
+    Membership committed = status.committedMembership();
+    if (committed.equals(known)
+        || !committed.equals(status.membership())
+        || !containsSelf(committed)) {
+      return;
+    }
+    Bytes content = committed.encode();
+    ByteBuffer file = ByteBuffer.allocate(Long.BYTES + content.size()).putLong(checksum(content));
+    content.writeTo(file);
+    try {
+      disk.replace(dir, FILE, file.array());
+      known = committed;
+    } catch (IOException e) {
+      log.warn(
+          "can't write {}; a repair may not find new members: {}", dir.resolve(FILE), e.toString());
+    }
+  }
+
+  private Optional<Membership> read() {
+    try {
+      Bytes file = Bytes.wrap(disk.read(dir.resolve(FILE)));
+      boolean isIntact =
+          file.size() > Long.BYTES && file.getLong(0) == checksum(file.slice(Long.BYTES));
+      return isIntact ? Optional.of(Membership.decode(file.slice(Long.BYTES))) : Optional.empty();
+    } catch (IOException missing) {
+      return Optional.empty();
+    }
+  }
+
+  private boolean containsSelf(Membership membership) {
+    return membership.contains(self.member().toNodeId());
+  }
+
+  private static long checksum(Bytes content) {
+    CRC32C crc = new CRC32C();
+    content.update(crc);
+    return crc.getValue();
+  }
+}
