@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,11 @@ final class ReadinessGateTest {
   @TempDir private Path dir;
   private TestCluster cluster;
 
+  @BeforeEach
+  void startOneOfThree() throws Exception {
+    cluster = TestCluster.startFirstOf(dir, 3, FAST);
+  }
+
   @AfterEach
   void stop() {
     cluster.close();
@@ -53,7 +59,6 @@ final class ReadinessGateTest {
 
   @Test
   void everyCallIsRefusedOnEveryChannel() throws Exception {
-    cluster = TestCluster.startFirstOf(dir, 3, FAST);
     try (MemberClient client = new MemberClient(cluster, 0)) {
       Map<String, CompletableFuture<Status>> calls = new TreeMap<>();
       for (MethodDescriptor<?, ?> method : allMethods().toList()) {
@@ -81,8 +86,6 @@ final class ReadinessGateTest {
 
   @Test
   void probesAndMetricsSayWhy() throws Exception {
-    cluster = TestCluster.startFirstOf(dir, 3, FAST);
-
     assertThat(send(request("/livez")).statusCode()).isEqualTo(200);
     assertThat(send(request("/version")).statusCode()).isEqualTo(200);
     assertThat(send(request("/metrics")).body()).contains("\nbalsa_server_ready 0");
@@ -99,7 +102,6 @@ final class ReadinessGateTest {
 
   @Test
   void goClientGetsTheTextAfterWhichItRepeatsWrites() throws Exception {
-    cluster = TestCluster.startFirstOf(dir, 3, FAST);
     Channel channel = cluster.member(0).channel();
 
     assertThat(callEmpty(channel, KVGrpc.getPutMethod(), goClient()).get().getDescription())
@@ -113,7 +115,7 @@ final class ReadinessGateTest {
 
   @Test
   void heldCallIsCheckedAgainstTheUsersThatTheMemberHasMissed() throws Exception {
-    cluster = TestCluster.start(dir, 3, FAST);
+    cluster.restartAll();
     cluster.stop(0);
     try (MemberClient other = new MemberClient(cluster, 1)) {
       cluster.leader();

@@ -20,6 +20,7 @@ import io.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +40,10 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupApplier<R> {
   private static final Logger logger = LoggerFactory.getLogger(GroupApplier.class);
+
+  /** The read index of a local read. */
+  static final long LOCAL = 0;
+
   private static final int BATCH_ENTRIES_MAX = 1024;
 
   /** The maximum size of a batch. Larger batches keep results alive for longer, which slows garbage collection. */
@@ -64,6 +69,16 @@ final class GroupApplier<R> {
   /** Granted reads whose index isn't applied yet; limited by {@link ReadTable}. Accessed only on the apply thread. */
   private final PriorityQueue<GrantedRead> deferredReads =
       new PriorityQueue<>(Comparator.comparingLong(GrantedRead::index));
+
+  /** Local reads that wait for {@link #localReadFloor}. Accessed only on the apply thread. */
+  private final Queue<PendingRead<?>> deferredLocalReads = new ArrayDeque<>();
+
+  /**
+   * An upper bound for the entries that earlier incarnations of this node have applied. Local reads wait until this
+   * entry or an entry of a later term is applied; one of the two happens under any leader. The initial value makes a
+   * node with a blank disk wait until a leader has admitted it.
+   */
+  private volatile EntryId localReadFloor = new EntryId(0, 1);
 
   /** The last applied entry of any kind. Written by the apply thread. */
   private volatile EntryId applied;
@@ -117,6 +132,13 @@ final class GroupApplier<R> {
 
   long appliedIndex() {
     return applied.index();
+  }
+
+  /** Makes local reads wait for this entry. Called by one thread at a time, before later entries are applied. */
+  void raiseLocalReadFloor(EntryId entry) {
+    if (entry.compareTo(localReadFloor) > 0) {
+      localReadFloor = entry;
+    }
   }
 
   /** Applies the range after all previously submitted work. Called only on the event loop. */
@@ -406,7 +428,9 @@ final class GroupApplier<R> {
 
   private void runOrDefer(long readIndex, List<PendingRead<?>> reads) {
     for (PendingRead<?> read : reads) {
-      if (readIndex > applied.index() && !read.isFinished()) {
+      if (readIndex == LOCAL && isBelowFloor() && !read.isFinished()) {
+        deferLocalRead(read);
+      } else if (readIndex > applied.index() && !read.isFinished()) {
         deferredReads.add(new GrantedRead(readIndex, read));
       } else {
         read.release();
@@ -415,7 +439,23 @@ final class GroupApplier<R> {
     }
   }
 
+  /** Also releases the reads that have timed out, because a node can wait for a leader indefinitely. */
+  private void deferLocalRead(PendingRead<?> read) {
+    while (!deferredLocalReads.isEmpty() && deferredLocalReads.element().isFinished()) {
+      deferredLocalReads.remove().release();
+    }
+    deferredLocalReads.add(read);
+  }
+
+  /** Returns whether local reads must still wait. Thread-safe. */
+  boolean isBelowFloor() {
+    return applied.compareTo(localReadFloor) < 0;
+  }
+
   private void runDueReads() {
+    while (!deferredLocalReads.isEmpty() && !isBelowFloor()) {
+      runOrDefer(LOCAL, List.of(deferredLocalReads.remove()));
+    }
     for (GrantedRead next = deferredReads.peek();
         next != null && next.index() <= applied.index();
         next = deferredReads.peek()) {

@@ -112,11 +112,13 @@ public final class GroupDriver<R> {
     return context.reads().open(query, new NodeFuture<>(this), host().clock().getAsLong());
   }
 
-  /** Runs a query on the apply thread against the state of this replica, which may be stale. */
+  /** Runs a query on the apply thread against the state of this replica, which may be stale. See {@link io.balsa.raft.ReadMode#LOCAL}. */
   public <T> CompletableFuture<T> readApplied(LongFunction<T> query) {
     PendingRead<T> read = openRead(query);
-    if (!read.isFinished()) {
-      applier.runWhenApplied(0, List.of(read));
+    if (status().participation() == Participation.REMOVED && applier.isBelowFloor()) {
+      read.fail(new ReadFailedException(RejectReason.NOT_A_MEMBER));
+    } else if (!read.isFinished()) {
+      applier.runWhenApplied(GroupApplier.LOCAL, List.of(read));
     }
     return read.future();
   }
@@ -298,7 +300,7 @@ public final class GroupDriver<R> {
           "this call would deadlock on the thread " + Thread.currentThread().getName());
     }
     runClosingTasks();
-    driver.transferLeadership(List.of(this));
+    driver.prepareStop(List.of(this));
     CompletableFuture<Void> removed = new CompletableFuture<>();
     host().inbox().put(new InboxItems.Task(on -> on.remove(eventHandler), removed));
     awaitQuietly(removed);

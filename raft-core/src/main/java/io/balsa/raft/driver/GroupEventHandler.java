@@ -87,6 +87,12 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   private long queuedSendsAfter;
 
+  /** The commit index of the previous iteration. */
+  private long knownCommitIndex;
+
+  /** The time at which the group counts as idle and writes its commit hint. */
+  private long commitHintDueAt = Long.MAX_VALUE;
+
   private boolean touched;
   private long deadline;
 
@@ -310,6 +316,20 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
+  void persistCommitHint() {
+    core.persistCommitHint();
+    commitHintDueAt = Long.MAX_VALUE;
+  }
+
+  private void persistCommitHintIfIdle(long now) {
+    if (core.commitIndex() != knownCommitIndex) {
+      knownCommitIndex = core.commitIndex();
+      commitHintDueAt = now + context.host().config().electionTimeoutNanos();
+    } else if (commitHintDueAt <= now) {
+      persistCommitHint();
+    }
+  }
+
   // ---- Effects
 
   /** Ends an iteration: passes the remaining inputs to the core, and carries out the resulting effects. */
@@ -328,6 +348,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feedIncomingSnapshot(now);
     snapshotSender.onLeaderTerm(
         core.role() == Role.LEADER ? Optional.of(core.term()) : Optional.empty());
+    persistCommitHintIfIdle(now);
     Ready ready = core.takeReady();
     ProtocolLog.ready(context.host().self(), context.group(), ready);
     CoreStatus before = publishedStatus.current();
@@ -351,7 +372,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
             Math.min(core.nextDeadline(), transfers.nextDeadline()),
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
-                context.reads().nextDeadline()));
+                Math.min(context.reads().nextDeadline(), commitHintDueAt)));
   }
 
   /**
@@ -480,6 +501,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   public void onDurable(PersistBatch batch) {
     context.host().memory().unwrittenBytes().addAndGet(-bytesOf(batch));
     durablePersistId = batch.persistId();
+    batch.hardState().ifPresent(hardState -> applier.raiseLocalReadFloor(hardState.lostThrough()));
     batch.hardState().ifPresent(hardState -> durableTerm = hardState.term());
     List<Entry> entries = batch.entries();
     if (!entries.isEmpty()) {

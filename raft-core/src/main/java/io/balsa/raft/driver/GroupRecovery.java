@@ -102,6 +102,10 @@ record GroupRecovery(
     return log.membershipAt(applied.index());
   }
 
+  EntryId lastEntry() {
+    return idAt(log, log.lastIndex());
+  }
+
   private static GroupRecovery bootstrap(
       GroupId group, RestoredState restored, Membership membership) {
     if (membership.voters().isEmpty()) {

@@ -157,6 +157,9 @@ final class GroupStartup<R> {
             () -> publishedStatus.current().firstIndex(),
             recovery.applied(),
             recovery.membership());
+    // A node applies only entries that are durable in its own log.
+    applier.raiseLocalReadFloor(recovery.lastEntry());
+    applier.raiseLocalReadFloor(log.hardState().lostThrough());
     SnapshotSender sender = new SnapshotSender(context, applier, firstTransferId);
     GroupEventHandler<R> eventHandler =
         new GroupEventHandler<>(

@@ -205,7 +205,7 @@ public final class HostDriver implements AutoCloseable {
     }
     checkNotOwnThread();
     groups.values().forEach(GroupDriver::runClosingTasks);
-    transferLeadership(groups.values());
+    prepareStop(groups.values());
     if (stop(new NodeStoppedException("the node was closed"))) {
       terminate();
       groups.values().forEach(group -> group.stopped().complete(null));
@@ -214,21 +214,34 @@ public final class HostDriver implements AutoCloseable {
     }
   }
 
+  /** Transfers the leadership of these groups and writes their commit hints. Blocks for two election timeouts at most. */
+  void prepareStop(Collection<GroupDriver<?>> stopping) {
+    transferLeadership(stopping);
+    List<GroupId> ids = stopping.stream().map(GroupDriver::group).toList();
+    CompletableFuture<Void> submitted = new CompletableFuture<>();
+    context.inbox().put(new InboxItems.Task(on -> on.persistCommitHints(ids), submitted));
+    awaitBriefly(submitted.thenCompose(done -> context.writer().barrier()), "the commit hints");
+  }
+
+  /** Waits up to an election timeout for a step that a stopping host can do without. */
+  private void awaitBriefly(CompletableFuture<?> step, String name) {
+    try {
+      step.get(context.config().electionTimeoutNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      log.debug("{}: stopping without {}", context.self(), name, e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /**
    * Transfers the leadership of these groups to other members, all in parallel, so that the groups don't have to wait for
    * an election timeout when this host stops. Blocks for at most an election timeout.
    */
-  void transferLeadership(Collection<GroupDriver<?>> stopping) {
+  private void transferLeadership(Collection<GroupDriver<?>> stopping) {
     CompletableFuture<?>[] transfers =
         stopping.stream().map(GroupDriver::transferLeadership).toArray(CompletableFuture<?>[]::new);
-    try {
-      CompletableFuture.allOf(transfers)
-          .get(context.config().electionTimeoutNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      log.debug("{}: not all leaderships were transferred", context.self(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    awaitBriefly(CompletableFuture.allOf(transfers), "all leadership transfers");
     List<GroupId> led = new ArrayList<>();
     for (GroupDriver<?> group : stopping) {
       CoreStatus status = group.status();

@@ -123,6 +123,18 @@ final class HostEventHandler implements EventLoop.Handler {
     }
   }
 
+  /** Submits the commit hints of these groups to the log writer. */
+  void persistCommitHints(List<GroupId> ids) {
+    for (GroupId id : ids) {
+      GroupEventHandler<?> group = groups.get(id);
+      if (group != null) {
+        touch(group);
+        group.persistCommitHint();
+      }
+    }
+    finishIteration();
+  }
+
   @Nullable GroupEventHandler<?> group(GroupId id) {
     return groups.get(id);
   }

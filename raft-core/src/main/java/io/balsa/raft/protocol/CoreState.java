@@ -70,6 +70,9 @@ final class CoreState {
   /** Persistent; see {@link HardState#lostThrough}. */
   private EntryId lostThrough;
 
+  /** Persistent; see {@link HardState#commitHint}. */
+  private EntryId commitHint;
+
   private JointQuorum quorum;
 
   RoleState role;
@@ -119,6 +122,11 @@ final class CoreState {
     this.term = restored.hardState().term();
     this.votedFor = restored.hardState().votedFor();
     this.lostThrough = restored.hardState().lostThrough();
+    this.commitHint = restored.hardState().commitHint();
+    // If the log contains a committed entry, all earlier entries are committed too (Log Matching).
+    if (log.matches(commitHint)) {
+      positions.commitThrough(commitHint.index());
+    }
     this.quorum = new JointQuorum(memberships.current().membership());
     this.now = nowNanos;
     this.role = new RoleState.FollowerState(Optional.empty(), config, nowNanos);
@@ -275,8 +283,16 @@ final class CoreState {
     persistHardState();
   }
 
+  /** Writes the commit hint if it is at least {@code lagMin} entries behind the commit index. */
+  void persistCommitHint(long lagMin) {
+    if (positions.commitIndex() - commitHint.index() >= lagMin) {
+      commitHint = log.idAt(positions.commitIndex());
+      persistHardState();
+    }
+  }
+
   private void persistHardState() {
-    outbox.persist(new HardState(term, votedFor, lostThrough));
+    outbox.persist(new HardState(term, votedFor, lostThrough, commitHint));
   }
 
   /** Appends an entry. If the log already contains entries from this index on, they are replaced. */

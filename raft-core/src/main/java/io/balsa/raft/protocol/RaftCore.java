@@ -41,6 +41,9 @@ import java.util.TreeMap;
  * {@link LeadershipTransfer} and the sub-packages. Not thread-safe.
  */
 public final class RaftCore {
+  /** If the commit hint is this many entries behind, the next batch includes a new one. */
+  private static final int COMMIT_HINT_LAG = 100;
+
   private final CoreState state;
   private final RoleTransitions roles;
   private final Quiescence quiescence;
@@ -111,6 +114,14 @@ public final class RaftCore {
     }
   }
 
+  /**
+   * Adds the commit hint to the next {@link Ready}, unless it is up to date. This can cost a flush, so the driver calls
+   * it only for a group that is idle or stopping.
+   */
+  public void persistCommitHint() {
+    state.persistCommitHint(1);
+  }
+
   /** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
     followerRules.rejectLostProposals();
@@ -121,6 +132,7 @@ public final class RaftCore {
     }
     Optional<PersistBatch> persist = Optional.empty();
     if (state.outbox.mustPersist()) {
+      state.persistCommitHint(COMMIT_HINT_LAG);
       long persistId = state.writes.submit(state.log.lastIndex(), state.now);
       persist = state.outbox.takeBatch(state.group, persistId);
     }

@@ -7,6 +7,9 @@ import io.balsa.raft.model.EntryId;
  *
  * <p>The node takes no periodic snapshots, because it can compact the log as soon as the state machine has flushed its
  * state. If a follower needs entries that are already compacted, the leader captures a snapshot for this follower.
+ *
+ * <p>After a crash, the recovered state can be older than one that clients have seen. {@code RaftNode.query} never shows
+ * such a state, in any read mode. If you read the state without the node, first wait for one query after each start.
  */
 public interface DurableStateMachine<R> extends StateMachine<R> {
 

@@ -1,6 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
@@ -17,6 +18,7 @@ final class FaultyLogStore implements LogStore {
   private volatile boolean broken;
   private volatile boolean failed;
   private volatile boolean full;
+  private volatile EntryId commitHint = EntryId.ZERO;
   private volatile boolean calledAfterFailure;
 
   FaultyLogStore(LogStore store) {
@@ -81,6 +83,12 @@ final class FaultyLogStore implements LogStore {
       throw new StorageException.Retryable("the disk was filled by the test");
     }
     store.persist(batches);
+    batches.forEach(batch -> batch.hardState().ifPresent(state -> commitHint = state.commitHint()));
+  }
+
+  /** Returns the commit hint that was written last. */
+  EntryId commitHint() {
+    return commitHint;
   }
 
   @Override

@@ -126,7 +126,7 @@ final class RemovedMemberTest {
   void memberThatWasDownLearnsOfItsRemovalAndCanReturn() {
     Member leader = cluster.leader();
     Member removed = cluster.except(leader).get(0);
-    cluster.commit(leader, "before");
+    cluster.commit(removed, "before");
     removed.node.close();
     remove(removed);
     replaceLeader(cluster.except(removed));

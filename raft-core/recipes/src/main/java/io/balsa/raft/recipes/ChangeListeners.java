@@ -1,9 +1,9 @@
 package io.balsa.raft.recipes;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,9 +19,11 @@ final class ChangeListeners {
   private static final long IDLE_SECONDS = 10;
 
   private final ThreadPoolExecutor thread;
+  private final CompletableFuture<Void> caughtUp;
   private final List<Registration> registrations = new CopyOnWriteArrayList<>();
 
-  ChangeListeners(ThreadPoolExecutor thread) {
+  ChangeListeners(ThreadPoolExecutor thread, CompletableFuture<Void> caughtUp) {
+    this.caughtUp = caughtUp;
     this.thread = thread;
   }
 
@@ -67,11 +69,7 @@ final class ChangeListeners {
 
     void schedule() {
       if (isScheduled.compareAndSet(false, true)) {
-        try {
-          thread.execute(this::run);
-        } catch (RejectedExecutionException e) {
-          log.debug("the objects are closed", e);
-        }
+        var unused = caughtUp.thenRunAsync(this::run, thread); // fails if the objects are closed
       }
     }
 

@@ -256,6 +256,7 @@ public final class ReplicatedObject<T> {
     Worker<T> worker = new Worker<>(name, this, new WakeUpTurn(wakeUps), condition, task);
     workers.add(worker);
     worker.start();
+    var unused = owner.caughtUp().thenRun(worker::onChange);
   }
 
   /**
@@ -294,8 +295,11 @@ public final class ReplicatedObject<T> {
     return term.isCurrent();
   }
 
-  /** Checks a condition on this node's replica. Blocks. */
+  /** Checks a condition on this node's replica; false while the node catches up after its start. Blocks. */
   boolean test(Call<T, Boolean> condition) throws InterruptedException, ExecutionException {
+    if (!owner.caughtUp().isDone()) {
+      return false;
+    }
     TimeLimit limit = TimeLimit.startNow("the condition of " + state.name(), owner.timeout());
     Supplier<Boolean> query =
         () -> {
@@ -316,7 +320,7 @@ public final class ReplicatedObject<T> {
 
   /**
    * Registers a listener for changes of this node's replica. Listeners share a thread, on which they may block for a short
-   * time. A listener is first called immediately. Several changes can cause a single call, so read the current state in
+   * time. A listener is first called as soon as the node answers local queries. Several changes can cause a single call, so read the current state in
    * the listener.
    *
    * <p>A listener is also called after commands that had no effect. If a listener itself calls commands, all nodes are

@@ -1,6 +1,7 @@
 package io.balsa.raft.recipes;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -65,6 +66,10 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   private final Shapes shapes;
   private final ThreadPoolExecutor listenerThread = ChangeListeners.newThread();
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
+
+  /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
+  private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+
   private volatile Duration timeout = Duration.ofSeconds(30);
   private volatile SessionLimits limits = LIMITS;
   private volatile @Nullable Machines machines;
@@ -99,7 +104,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
         new ReplicatedObject<>(
             this,
             new ObjectState<>(name, type, object, shapes),
-            new ChangeListeners(listenerThread));
+            new ChangeListeners(listenerThread, caughtUp));
     objects.add(added);
     return added;
   }
@@ -196,8 +201,16 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     Connection opened = new Connection(node, machine(), limits);
     connection = opened;
     opened.open();
+    var unused =
+        opened
+            .query(ReadMode.LOCAL, () -> true, TimeLimit.startNow("the start", TimeLimit.NONE))
+            .whenComplete((result, failure) -> caughtUp.complete(null));
     node.beforeClose(this::close);
     return opened.session().thenApply(session -> null);
+  }
+
+  CompletableFuture<Void> caughtUp() {
+    return caughtUp;
   }
 
   Connection connection() {

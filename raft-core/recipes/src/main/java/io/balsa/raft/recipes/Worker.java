@@ -28,7 +28,7 @@ final class Worker<T> {
   private final Thread thread;
 
   /** Has a permit if the object may have changed since the last check of the condition. */
-  private final Semaphore changes = new Semaphore(1);
+  private final Semaphore changes = new Semaphore(0);
 
   private final WakeUpTurn turn;
   private final TaskSession session = new TaskSession();

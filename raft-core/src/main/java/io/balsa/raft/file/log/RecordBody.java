@@ -79,6 +79,7 @@ final class RecordBody {
     out.put((byte) votedFor.size());
     votedFor.writeTo(out);
     write(out, hardState.lostThrough());
+    write(out, hardState.commitHint());
   }
 
   static void write(ByteBuffer out, SnapshotMeta meta) {
@@ -118,7 +119,10 @@ final class RecordBody {
     long term = in.getLong();
     String votedFor = text(in, in.get());
     return new HardState(
-        term, votedFor.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(votedFor)), readId(in));
+        term,
+        votedFor.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(votedFor)),
+        readId(in),
+        readId(in));
   }
 
   static SnapshotMeta readMeta(ByteBuffer in) {

@@ -32,8 +32,8 @@ final class LogDirectory {
    * FORMAT.new is renamed to FORMAT once the new database is durable. Two processes that create a log at the same time
    * write the same FORMAT.new, and RocksDB's lock admits only one of them.
    */
-  /** Version 2 added {@code lostThrough} to the hard state. */
-  static final int VERSION = 2;
+  /** Version 3 added the commit hint to the hard state. */
+  static final int VERSION = 3;
 
   private static final Pattern FORMAT_TEXT =
       Pattern.compile("balsa rocksdb log, format (\\d{1,9})\n");

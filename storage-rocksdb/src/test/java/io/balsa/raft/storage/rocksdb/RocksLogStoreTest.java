@@ -80,10 +80,10 @@ final class RocksLogStoreTest extends LogStoreContract {
   void otherFormatIsRefusedAndUnchanged() throws Exception {
     store.close();
     List<String> before = names(directory());
-    refuses(1, "format 1, written by an older version; this version reads only format 2");
-    refuses(3, "format 3, written by a newer version; this version reads only format 2");
+    refuses(1, "format 1, written by an older version; this version reads only format 3");
+    refuses(4, "format 4, written by a newer version; this version reads only format 3");
     assertThat(names(directory())).isEqualTo(before);
-    Files.writeString(directory().resolve("FORMAT"), "balsa rocksdb log, format 2\n");
+    Files.writeString(directory().resolve("FORMAT"), "balsa rocksdb log, format 3\n");
     store = RocksLogStore.at(directory());
   }
 
@@ -115,7 +115,7 @@ final class RocksLogStoreTest extends LogStoreContract {
 
   @Test
   void interruptedCreationContinues() throws Exception {
-    for (String text : List.of("", "balsa rocksdb", "balsa rocksdb log, format 2\n")) {
+    for (String text : List.of("", "balsa rocksdb", "balsa rocksdb log, format 3\n")) {
       Path cut = Files.createTempDirectory(temporary, "cut");
       Files.writeString(cut.resolve("FORMAT.new"), text);
       try (RocksLogStore log = RocksLogStore.at(cut)) {

@@ -129,6 +129,15 @@ public abstract class LogStoreContract {
   }
 
   @Test
+  void everyFieldOfTheHardStateIsRestored() throws Exception {
+    store.open(GROUP);
+    HardState written =
+        new HardState(4, Optional.of(NodeId.of("n1")), new EntryId(2, 7), new EntryId(3, 9));
+    persist(hardState(written));
+    assertThat(reopened().hardState()).isEqualTo(written);
+  }
+
+  @Test
   void hardStateIsReplacedByNewerOne() throws Exception {
     store.open(GROUP);
     persist(hardState(new HardState(4, Optional.of(NodeId.of("n1")))));

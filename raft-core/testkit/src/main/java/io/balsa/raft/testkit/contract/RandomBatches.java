@@ -106,7 +106,8 @@ public final class RandomBatches {
         random.nextBoolean() ? Optional.of(node(random.nextInt(5))) : Optional.empty();
     EntryId forgotten =
         random.nextInt(4) == 0 ? new EntryId(between(0, 5), between(0, 50)) : EntryId.ZERO;
-    return new HardState(log.hardState().term() + random.nextInt(3), vote, forgotten);
+    EntryId hint = new EntryId(between(0, 5), between(0, 50));
+    return new HardState(log.hardState().term() + random.nextInt(3), vote, forgotten, hint);
   }
 
   private Membership membership() {

@@ -16,8 +16,7 @@ public final class AppendOnlyLeader implements Property {
   private void checkAppends(NodeView leader, PersistBatch batch) {
     // A single batch may contain both entries that the node received as a follower and the first
     // entry that it appended as the leader.
-    boolean wasLeaderBefore =
-        batch.hardState().isEmpty() && leader.cache().last().term() == leader.status().term();
+    boolean wasLeaderBefore = leader.cache().last().term() == leader.status().term();
     if (!wasLeaderBefore) {
       return;
     }

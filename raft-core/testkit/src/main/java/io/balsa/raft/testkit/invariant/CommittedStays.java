@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.invariant;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.protocol.Ready;
 import java.util.Optional;
@@ -33,6 +34,13 @@ public final class CommittedStays implements Property {
                     "%s resets its log to %s, which isn't committed",
                     node.id(),
                     meta.last()));
+    EntryId hint = batch.hardState().map(HardState::commitHint).orElse(EntryId.ZERO);
+    PropertyViolation.check(
+        hint.index() <= node.status().commitIndex(),
+        this,
+        "%s stores the commit hint %s, which is beyond its commit index",
+        node.id(),
+        hint);
     long known = Math.min(node.status().commitIndex(), committed.lastIndex());
     for (Entry entry : batch.entries()) {
       if (entry.index() > known) {

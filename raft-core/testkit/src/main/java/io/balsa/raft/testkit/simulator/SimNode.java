@@ -43,6 +43,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   }
 
   private static final long LOOP_DELAY_NANOS = 50_000;
+  private static final int COMMIT_HINT_ODDS = 37;
   private static final int EXCESSIVE_DRIFT_FACTOR = 5;
 
   private final SimContext world;
@@ -387,6 +388,9 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     monitorHosts(now);
     if (core.nextDeadline() <= now && !timerLost) {
       step(now, new Input.TimePassed());
+    }
+    if (now % COMMIT_HINT_ODDS == 0) { // at arbitrary moments, not only when the group is idle
+      core.persistCommitHint();
     }
     Role before = status.role();
     Participation participationBefore = status.participation();

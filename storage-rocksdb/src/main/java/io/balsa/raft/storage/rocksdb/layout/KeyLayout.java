@@ -14,7 +14,7 @@ public final class KeyLayout {
    *
    *   kind                  index              value (behind its checksum, see RowChecksum)
    *   1  incarnation        0                  the number of times the group was opened
-   *   2  hard state         0                  term, vote and lostThrough; missing while all are initial
+   *   2  hard state         0                  the fields of HardState; missing while all are initial
    *   3  base               0                  the base of the log; missing if the log starts with entry 1
    *   4  term start         of the entry       the term; each term's first entry after the base has one
    *   5  membership         of the entry       the term; each membership entry after the base has one

@@ -24,8 +24,9 @@ public final class RowCodec {
    *               the version of the format, the incarnation, the term of a term start or membership
    *
    *   hard state  +-----+--------+-----------------------+-------------+
-   *               | CRC | term 8 | lostThrough:          | vote, ASCII |   no vote: nothing
-   *               |     |        | term 8, index 8       |             |   (a node's id is never empty)
+   *               | CRC | term 8 | lostThrough, then     | vote, ASCII |   no vote: nothing
+   *               |     |        | commitHint, each:     |             |   (a node's id is never empty)
+   *               |     |        | term 8, index 8       |             |
    *               +-----+--------+-----------------------+-------------+
    *
    *   base        +-----+--------+---------+------------+------------+-----------------+
@@ -34,7 +35,7 @@ public final class RowCodec {
    *               |     |        |         | term 8     | index 8    | entry           |
    *               +-----+--------+---------+------------+------------+-----------------+
    */
-  private static final int HARD_STATE_IDS_BYTES = 24;
+  private static final int HARD_STATE_IDS_BYTES = 40;
   private static final int BASE_IDS_BYTES = 32;
 
   private RowCodec() {}
@@ -59,6 +60,7 @@ public final class RowCodec {
     byte[] row = new byte[RowChecksum.BYTES + HARD_STATE_IDS_BYTES + vote.length];
     ByteBuffer out = ByteBuffer.wrap(row).position(RowChecksum.BYTES).putLong(hardState.term());
     putId(out, hardState.lostThrough());
+    putId(out, hardState.commitHint());
     out.put(vote);
     return RowChecksum.seal(key, row);
   }
@@ -84,9 +86,13 @@ public final class RowCodec {
   private static HardState hardState(ByteBuffer in) {
     long term = in.getLong();
     EntryId forgotten = getId(in);
+    EntryId commitHint = getId(in);
     String vote = StandardCharsets.US_ASCII.decode(in).toString();
     return new HardState(
-        term, vote.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(vote)), forgotten);
+        term,
+        vote.isEmpty() ? Optional.empty() : Optional.of(NodeId.of(vote)),
+        forgotten,
+        commitHint);
   }
 
   private static SnapshotMeta base(ByteBuffer in) {
