@@ -95,7 +95,7 @@ add_runtime() {
   "$jdk/bin/jlink" --output "$home/runtime" --no-header-files --no-man-pages \
     --add-modules java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.unsupported
   "$home/bin/balsa-archive"
-  [ -e "$home/lib/balsa.aot" ] || fail "can't create the AOT cache"
+  "$packaging/check.sh" "$home"
   set_times "$home"
 }
 

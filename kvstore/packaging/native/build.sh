@@ -29,8 +29,9 @@ trap 'rm -rf "$work"' EXIT
 
 # GraalVM needs the C compiler in any case, as its linker.
 if [ "$(uname -m)" = x86_64 ]; then
-  "${CC:-gcc}" -O2 -fPIC -msse4.2 -c -o "$work/crc32c.o" "$(dirname "$0")/crc32c.c"
-  set -- -Dbalsa.native.crc32c=true "-H:NativeLinkerOption=$work/crc32c.o" "$@"
+  "${CC:-gcc}" -O2 -fPIC -c -o "$work/crc32c.o" "$(dirname "$0")/crc32c.c"
+  # By default, the executable would require AVX2 (x86-64-v3).
+  set -- -march=compatibility -Dbalsa.native.crc32c=true "-H:NativeLinkerOption=$work/crc32c.o" "$@"
 fi
 
 # Netty uses sun.misc.Unsafe, which would print warnings if the compiler itself ran without the option for it. Without Netty's own
