@@ -126,7 +126,8 @@ public final class RaftNode<R> implements AutoCloseable {
 
   /**
    * Transfers leadership to the most suitable voter. {@link #close} does the same; call this method earlier if your
-   * application stops serving requests before it closes the node.
+   * application stops serving requests before it closes the node. A voter that is restoring a snapshot or is far behind
+   * in applying commands is chosen only if no other voter is ready.
    *
    * <p>The future completes when another voter leads, or at once if this node isn't the leader or if no voter can replace
    * it. It fails with an {@link IllegalStateException} if the transfer doesn't succeed within an election timeout.

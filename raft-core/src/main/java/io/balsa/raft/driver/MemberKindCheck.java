@@ -45,7 +45,9 @@ final class MemberKindCheck {
    * the empty snapshot of a witness.
    */
   boolean accepts(InstallSnapshotRequest request) {
-    return request.meta().membership().membership().isWitness(self) == context.isWitness();
+    Membership membership = request.meta().membership().membership();
+    onMembership(membership);
+    return membership.isWitness(self) == context.isWitness();
   }
 
   private void report() {

@@ -147,8 +147,19 @@ public sealed interface Message {
     }
   }
 
-  /** The response to a {@link HeartbeatRequest}. A follower that is {@code quiescent} expects no further heartbeats. */
-  record HeartbeatResponse(long term, long readSequence, boolean quiescent) implements Message {
+  /**
+   * The response to a {@link HeartbeatRequest}.
+   *
+   * @param quiescent whether the follower expects no further heartbeats
+   * @param lagging whether the follower would delay requests as the leader: it is restoring a snapshot, is far behind in
+   *     applying entries, or its disk is stalled
+   */
+  record HeartbeatResponse(long term, long readSequence, boolean quiescent, boolean lagging)
+      implements Message {
+    public HeartbeatResponse(long term, long readSequence, boolean quiescent) {
+      this(term, readSequence, quiescent, false);
+    }
+
     @Override
     public <T> T accept(Visitor<T> visitor) {
       return visitor.onHeartbeatResponse(this);

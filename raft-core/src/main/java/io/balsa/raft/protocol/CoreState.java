@@ -245,6 +245,11 @@ final class CoreState {
     return since.isPresent() && now - since.getAsLong() >= config.electionTimeoutNanos();
   }
 
+  /** Returns whether the state machine has yet to restore the snapshot that has replaced the log. */
+  boolean isRestoring() {
+    return positions.appliedIndex() < log.base().index();
+  }
+
   /** Returns the next multiple of the heartbeat interval, so that heartbeats of all groups can share packets. */
   long nextHeartbeatAt() {
     long interval = config.heartbeatIntervalNanos();

@@ -148,7 +148,8 @@ final class LeaderRules {
         state.log.last());
     progress.onContact(state.now);
     progress.onAccepted(response.matchIndex());
-    if (progress.mode() == Progress.Mode.SNAPSHOT && state.log.hasTermAt(progress.acknowledged())) {
+    if (progress.mode() == Progress.Mode.SNAPSHOT
+        && mayAppendAfter(from, progress.acknowledged())) {
       progress.onSnapshotSent(progress.acknowledged()); // the follower no longer needs a snapshot
     }
     if (progress.acknowledged() + state.config.appendEntriesMax() >= lastIndexFor(leader, from)) {
@@ -196,6 +197,7 @@ final class LeaderRules {
       return;
     }
     progress.onContact(state.now);
+    progress.onLagReported(response.lagging());
     if (progress.mayCheckAppends(state.now, state.config.heartbeatIntervalNanos())) {
       checkAppends(leader, from, progress);
     }
@@ -261,7 +263,7 @@ final class LeaderRules {
   private void replicateTo(LeaderState leader, NodeId to, Progress progress) {
     while (!progress.isPaused()) {
       long prevIndex = progress.nextIndex() - 1;
-      if (!state.log.hasTermAt(prevIndex)) {
+      if (!mayAppendAfter(to, prevIndex)) {
         sendSnapshot(leader, to, progress);
         return;
       }
@@ -277,29 +279,35 @@ final class LeaderRules {
   }
 
   /**
-   * Sends a snapshot, because the entries that the follower needs have been compacted. The follower may already be
-   * receiving a snapshot, usually from the previous leader. If the leader's log still contains all entries after that
-   * snapshot, the leader sends no snapshot of its own, but probes the follower until the other transfer ends.
+   * Returns whether the member can receive the entries after this index. They must not be compacted, and their
+   * memberships must not list the member as the other kind: its disk would then seem to belong to that kind (trap S14).
+   */
+  private boolean mayAppendAfter(NodeId member, long index) {
+    return state.log.hasTermAt(index) && index >= state.memberships.removalAsOtherKind(member);
+  }
+
+  /**
+   * Sends a snapshot, because the follower can't receive the entries that it needs. The follower may already be
+   * receiving a snapshot, usually from the previous leader. If the leader can send all entries after that snapshot, the
+   * leader sends no snapshot of its own, but probes the follower until the other transfer ends.
    */
   private void sendSnapshot(LeaderState leader, NodeId to, Progress progress) {
     if (isRemovedWitness(leader, to)) {
       return; // a witness accepts only snapshots whose membership lists it
     }
-    EntryId base = state.log.base();
-    if (progress.incomingSnapshotIndex() >= base.index()) {
+    // The snapshot's membership must show the receiver's kind. It must not wait for any later
+    // membership, which the group may be unable to commit without the receiver (trap S13).
+    long kindSince =
+        Math.max(state.memberships.witnessSince(to), state.memberships.removalAsOtherKind(to));
+    EntryId atLeast = state.log.idAt(Math.max(state.log.base().index(), kindSince));
+    if (progress.incomingSnapshotIndex() >= atLeast.index()) {
       long commitIndex = state.positions.commitIndex();
-      sendAppend(leader, to, base, base, commitIndex);
-      progress.onAppendSent(base.index(), 0, commitIndex);
+      sendAppend(leader, to, atLeast, atLeast, commitIndex);
+      progress.onAppendSent(atLeast.index(), 0, commitIndex);
     } else {
       progress.awaitSnapshot();
       boolean toWitness = state.membership().isWitness(to);
-      // The metadata must show that the receiver is a witness. Otherwise, a node with a state
-      // machine could mistake it for an empty state.
-      long atLeast =
-          toWitness
-              ? Math.max(base.index(), state.memberships.current().id().index())
-              : base.index();
-      state.outbox.send(new Send.SendSnapshot(to, state.term(), atLeast, toWitness));
+      state.outbox.send(new Send.SendSnapshot(to, state.term(), atLeast.index(), toWitness));
     }
   }
 

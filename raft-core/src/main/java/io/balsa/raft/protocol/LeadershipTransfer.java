@@ -1,19 +1,16 @@
 package io.balsa.raft.protocol;
 
 import io.balsa.raft.message.Message.TimeoutNow;
-import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Transfer;
 import io.balsa.raft.protocol.replication.Progress;
-import java.util.Comparator;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Transfers leadership to another voter: on request (thesis §3.10), because this node's disk is stalled, or because the
- * other voter has a higher election priority.
+ * Transfers leadership to another voter: on request (thesis §3.10), because this node's disk is stalled, because this
+ * node is still restoring a snapshot, or because the other voter has a higher election priority.
  */
 final class LeadershipTransfer {
   private final CoreState state;
@@ -33,17 +30,11 @@ final class LeadershipTransfer {
    * that a client that retries after an election timeout doesn't find the old transfer still in progress.
    */
   void onTransferLeadership(LeaderState leader, NodeId target) {
-    if (leader.transfer.isEmpty() && isEligible(leader, target)) {
+    if (leader.transfer.isEmpty() && Successors.isEligible(state, leader, target)) {
       long timeout = state.config.electionTimeoutNanos() - state.config.heartbeatIntervalNanos();
       long deadline = state.now + timeout;
       leader.transfer = Optional.of(new Transfer(target, deadline, false));
     }
-  }
-
-  private boolean isEligible(LeaderState leader, NodeId target) {
-    return state.membership().voters().contains(target)
-        && !state.membership().isWitness(target)
-        && leader.progress.containsKey(target);
   }
 
   /** Continues or ends the transfer. Called after each input. */
@@ -52,7 +43,8 @@ final class LeadershipTransfer {
       return;
     }
     Transfer transfer = leader.transfer.get();
-    if (state.now - transfer.deadline() >= 0 || !isEligible(leader, transfer.target())) {
+    if (state.now - transfer.deadline() >= 0
+        || !Successors.isEligible(state, leader, transfer.target())) {
       leader.transfer = Optional.empty();
     } else if (!transfer.timeoutNowSent() && isUpToDate(leader, transfer.target())) {
       state.outbox.send(transfer.target(), new TimeoutNow(state.term()));
@@ -70,7 +62,11 @@ final class LeadershipTransfer {
   void onTimePassed() {
     maybeStepDown();
     if (state.role instanceof LeaderState leader) {
-      priorityTransfer.takeDue(leader).ifPresent(target -> onTransferLeadership(leader, target));
+      Optional<NodeId> target =
+          state.isRestoring()
+              ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
+              : priorityTransfer.takeDue(leader);
+      target.ifPresent(voter -> onTransferLeadership(leader, voter));
     }
   }
 
@@ -96,29 +92,27 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Returns the voter with the longest log among the other voters in contact. Returns empty if these voters don't form
-   * a quorum, or if none of them has stored more entries than this node. Every quorum includes a voter that has stored
-   * all committed entries, so the returned voter can win an election.
+   * Returns the most suitable of the other voters in contact. Returns empty if these voters don't form a quorum, or if
+   * none of them has stored more entries than this node.
    */
   private Optional<NodeId> successor(LeaderState leader) {
     boolean othersFormQuorum = state.quorum().isMetBy(voter -> isActive(leader, voter));
-    return leader.progress.entrySet().stream()
-        .filter(entry -> othersFormQuorum && state.membership().voters().contains(entry.getKey()))
-        .filter(entry -> isActive(leader, entry.getKey()))
-        .filter(entry -> !state.membership().isWitness(entry.getKey()))
-        .filter(entry -> entry.getValue().matchIndex() > state.writes.persistedIndex())
-        .max(bySuitability(state.membership()))
-        .map(Map.Entry::getKey);
+    return Successors.best(
+        state,
+        leader,
+        voter ->
+            othersFormQuorum
+                && Successors.isActive(state, leader, voter)
+                && voter.matchIndex() > state.writes.persistedIndex());
   }
 
   /** Returns the voter that can take over soonest. Voters that are unreachable or receive a snapshot aren't considered. */
   Optional<NodeId> readySuccessor(LeaderState leader) {
-    return leader.progress.entrySet().stream()
-        .filter(entry -> isEligible(leader, entry.getKey()))
-        .filter(entry -> entry.getValue().mode() == Progress.Mode.REPLICATE)
-        .filter(entry -> leader.quiescence.isQuiescent || isActive(leader, entry.getKey()))
-        .max(bySuitability(state.membership()))
-        .map(Map.Entry::getKey);
+    return Successors.best(
+        state,
+        leader,
+        voter ->
+            voter.mode() == Progress.Mode.REPLICATE && Successors.isActive(state, leader, voter));
   }
 
   /** Ends a transfer whose target has stopped, so that the leader accepts proposals again. */
@@ -126,18 +120,9 @@ final class LeadershipTransfer {
     leader.transfer = leader.transfer.filter(transfer -> !transfer.target().equals(peer));
   }
 
-  /** Compares possible successors by the length of their logs, then by their election priorities. */
-  static Comparator<Map.Entry<NodeId, Progress>> bySuitability(Membership membership) {
-    return Comparator.<Map.Entry<NodeId, Progress>>comparingLong(
-            entry -> entry.getValue().matchIndex())
-        .thenComparingInt(entry -> membership.priority(entry.getKey()));
-  }
-
-  /** Returns whether the peer has been in contact within an election timeout. */
   private boolean isActive(LeaderState leader, NodeId peer) {
     Progress progress = leader.progress.get(peer);
-    return progress != null
-        && state.now - progress.lastContactAt() < state.config.electionTimeoutNanos();
+    return progress != null && Successors.isActive(state, leader, progress);
   }
 
   /** Returns when the transfer expires or when the disk counts as stalled, whichever is earlier. */

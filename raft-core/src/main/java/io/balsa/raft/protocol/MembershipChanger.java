@@ -95,6 +95,7 @@ final class MembershipChanger {
         boolean mayVote =
             progress != null
                 && state.membership().contains(voter)
+                && knowsItsKind(voter, progress)
                 && (change.requiresCaughtUpVoters()
                     ? isCaughtUp(leader, progress)
                     : hasAcknowledgedAnything(progress));
@@ -114,6 +115,14 @@ final class MembershipChanger {
     long lagMax = Math.min(state.config.appendEntriesMax(), CAUGHT_UP_ENTRIES_MAX);
     return progress.matchIndex() + lagMax >= state.positions.commitIndex()
         && progress.matchIndex() >= leader.firstIndexOfTerm;
+  }
+
+  /**
+   * Returns false for a witness that hasn't stored the entry that added it. As a voter, it could need a snapshot with
+   * this entry from a new leader that can't apply the entry without the witness (trap S13).
+   */
+  private boolean knowsItsKind(NodeId learner, Progress progress) {
+    return progress.matchIndex() >= state.memberships.witnessSince(learner);
   }
 
   /**
@@ -160,7 +169,10 @@ final class MembershipChanger {
     for (NodeId learner : state.membership().promotable()) {
       Progress progress = leader.progress.get(learner);
       boolean isReady =
-          progress != null && isCaughtUp(leader, progress) && isInContact(leader, learner);
+          progress != null
+              && isCaughtUp(leader, progress)
+              && knowsItsKind(learner, progress)
+              && isInContact(leader, learner);
       if (isReady) {
         ready.add(learner);
       }
@@ -246,17 +258,14 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns the voter with the longest log. Only voters that have stored the entry at {@code committedIndex}, and to
-   * which the leader has sent this commit index, are eligible.
+   * Returns the most suitable voter. Only voters that have stored the entry at {@code committedIndex}, and to which the
+   * leader has sent this commit index, are eligible.
    */
   private Optional<NodeId> successor(LeaderState leader, long committedIndex) {
-    return leader.progress.entrySet().stream()
-        .filter(entry -> state.membership().voters().contains(entry.getKey()))
-        .filter(entry -> entry.getValue().commitSent() >= committedIndex)
-        .filter(entry -> entry.getValue().matchIndex() >= committedIndex)
-        .filter(entry -> !state.membership().isWitness(entry.getKey()))
-        .max(LeadershipTransfer.bySuitability(state.membership()))
-        .map(Map.Entry::getKey);
+    return Successors.best(
+        state,
+        leader,
+        voter -> voter.commitSent() >= committedIndex && voter.matchIndex() >= committedIndex);
   }
 
   private void completeRemovals(LeaderState leader) {

@@ -2,7 +2,6 @@ package io.balsa.raft.protocol;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.RoleState.LeaderState;
-import io.balsa.raft.protocol.replication.Progress;
 import java.util.Comparator;
 import java.util.Optional;
 
@@ -10,16 +9,13 @@ import java.util.Optional;
  * Decides when a leader transfers its leadership to a voter with a higher election priority.
  *
  * <p>Priorities don't influence who may win an election, so they never delay one. The next leader hands over once the
- * preferred voter has been up to date for {@link #STABLE_TIMEOUTS} election timeouts. If the preferred voter keeps
+ * preferred voter has been able to serve for {@link #STABLE_TIMEOUTS} election timeouts. If the preferred voter keeps
  * failing, the pauses between the transfers grow.
  */
 final class PriorityTransfer {
   private static final int STABLE_TIMEOUTS = 5;
   private static final int PAUSE_TIMEOUTS_MIN = 10;
   private static final int PAUSE_TIMEOUTS_MAX = 1_000;
-
-  /** The maximum lag of the next leader, in entries. While it receives these entries, the group accepts no proposals. */
-  private static final int LAG_MAX = 1_000;
 
   private final CoreState state;
 
@@ -73,16 +69,7 @@ final class PriorityTransfer {
     int ownPriority = state.membership().priority(state.self());
     return state.membership().voters().stream()
         .filter(voter -> state.membership().priority(voter) > ownPriority)
-        .filter(voter -> isReady(leader, voter))
+        .filter(voter -> Successors.canServe(state, leader, voter))
         .max(Comparator.comparingInt(state.membership()::priority));
-  }
-
-  private boolean isReady(LeaderState leader, NodeId voter) {
-    Progress progress = leader.progress.get(voter);
-    return progress != null
-        && !state.membership().isWitness(voter)
-        && progress.mode() == Progress.Mode.REPLICATE
-        && progress.matchIndex() + LAG_MAX >= state.log.lastIndex()
-        && state.now - progress.lastContactAt() < state.config.electionTimeoutNanos();
   }
 }

@@ -428,7 +428,8 @@ public final class ProtocolPrinter {
           + response.term()
           + " read="
           + response.readSequence()
-          + (response.quiescent() ? " quiescent" : "");
+          + (response.quiescent() ? " quiescent" : "")
+          + (response.lagging() ? " lagging" : "");
     }
 
     @Override

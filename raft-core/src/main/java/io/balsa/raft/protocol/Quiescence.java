@@ -90,12 +90,16 @@ final class Quiescence {
         && progress.matchIndex() == state.log.lastIndex();
   }
 
-  /** Makes a follower quiescent if the leader asks for it and both logs end with the same entry (Log Matching). */
+  /**
+   * Makes a follower quiescent if the leader asks for it and both logs end with the same entry (Log Matching). The
+   * follower must have applied this entry, because it can't report a lag afterwards.
+   */
   void onHeartbeat(FollowerState follower, HeartbeatRequest request) {
     follower.isQuiescent =
         request.quiesce()
             && request.leaderCommit().index() == state.log.lastIndex()
             && isSettled()
+            && state.positions.appliedIndex() == state.log.lastIndex()
             && state.forwardedProposals.isEmpty()
             && follower.reads.isEmpty();
   }

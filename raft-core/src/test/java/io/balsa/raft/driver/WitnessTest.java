@@ -100,6 +100,32 @@ final class WitnessTest {
   }
 
   @Test
+  void witnessReceivesSnapshotWhileChangeNeedsItsVote() {
+    try (RaftHost host = witnessHost(witnessLog, witnessSnapshots);
+        RaftWitness witness = host.openWitness(GroupId.DEFAULT, MEMBERSHIP);
+        RaftNode<String> n1 = dataMember(N1);
+        RaftNode<String> n2 = dataMember(N2)) {
+      commit(n1, 1);
+      network.isolate(WITNESS);
+      while (Math.min(n1.status().firstIndex(), n2.status().firstIndex())
+          <= witness.status().lastIndex() + 1) {
+        commit(n1, 10);
+      }
+      RaftNode<String> leader = n1.awaitLeader(Duration.ofSeconds(30)).equals(N1) ? n1 : n2;
+      NodeId failed = leader == n1 ? N2 : N1;
+      network.isolate(failed);
+      var unused = leader.removeMember(failed);
+      while (leader.status().isLeader() && !leader.status().membership().isJoint()) {
+        LockSupport.parkNanos(1_000_000); // the timeout of the class limits this loop
+      }
+      (leader == n1 ? n2 : n1).close();
+      network.heal();
+
+      commit(leader, 1);
+    }
+  }
+
+  @Test
   void initialMembershipMustMatchKindOfNode() {
     assertThatThrownBy(() -> dataMember(WITNESS))
         .isInstanceOf(IllegalArgumentException.class)

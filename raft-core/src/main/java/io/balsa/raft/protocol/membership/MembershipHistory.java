@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.membership;
 
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import java.util.ArrayList;
@@ -43,6 +44,33 @@ public final class MembershipHistory {
       }
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns the index from which all memberships list the node as a witness; 0 if the node isn't a witness. If the
+   * entry that added the witness is compacted, the result is at most the index of the log's base.
+   */
+  public long witnessSince(NodeId node) {
+    long since = 0;
+    for (int i = entries.size() - 1; i >= 0 && entries.get(i).membership().isWitness(node); i--) {
+      since = entries.get(i).id().index();
+    }
+    return since;
+  }
+
+  /**
+   * Returns the index of the entry that removed the member when it was of the other kind, witness or data member; 0 if
+   * the log contains no such entry, or if the node isn't a member.
+   */
+  public long removalAsOtherKind(NodeId node) {
+    Membership current = current().membership();
+    for (int i = entries.size() - 2; i >= 0; i--) {
+      Membership earlier = entries.get(i).membership();
+      if (earlier.isWitness(node) != current.isWitness(node) && earlier.contains(node)) {
+        return current.contains(node) ? entries.get(i + 1).id().index() : 0;
+      }
+    }
+    return 0;
   }
 
   public void append(MembershipEntry entry) {

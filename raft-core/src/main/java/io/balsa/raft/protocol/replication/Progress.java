@@ -53,6 +53,9 @@ public final class Progress {
   /** Whether the follower needed a snapshot and hasn't caught up yet. */
   private boolean isRecovering;
 
+  /** Whether the follower hasn't reported yet that it keeps up with applying entries, or has reported a lag. */
+  private boolean isLagging = true;
+
   /** The highest commit index that the leader has sent to the follower in an append. */
   private long commitSent;
 
@@ -140,6 +143,16 @@ public final class Progress {
     return isRecovering;
   }
 
+  /** Returns whether the follower might delay requests as the leader, even if it has the whole log. */
+  public boolean isLagging() {
+    return isLagging || isRecovering;
+  }
+
+  /** Records the report in a heartbeat response. A follower that awaits a snapshot has yet to restore it. */
+  public void onLagReported(boolean lagging) {
+    isLagging = lagging || isRecovering;
+  }
+
   public long lastContactAt() {
     return lastContactAt;
   }
@@ -195,7 +208,7 @@ public final class Progress {
   /** Records the last index of the snapshot that the follower is receiving; 0 if there is none. */
   public void onSnapshotIncoming(long throughIndex) {
     incomingSnapshotIndex = mode == Mode.PROBE ? throughIndex : 0;
-    isRecovering = isRecovering || throughIndex > 0;
+    isRecovering = isRecovering || incomingSnapshotIndex > 0;
   }
 
   /** Returns true at most once per interval, when a check for lost appends is due. */

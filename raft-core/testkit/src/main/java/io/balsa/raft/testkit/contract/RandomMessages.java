@@ -74,7 +74,7 @@ public final class RandomMessages {
               random.nextBoolean() ? Optional.of(entryId()) : Optional.empty(),
               false,
               false);
-      case 8 -> new Message.HeartbeatResponse(number(), number(), false);
+      case 8 -> new Message.HeartbeatResponse(number(), number(), false, random.nextBoolean());
       case 9 -> new Message.TimeoutNow(number());
       case 10 -> new Message.ProposeRequest(number(), number(), commands());
       case 11 -> new Message.ProposeAccepted(number(), number(), entryId(), count());

@@ -37,10 +37,10 @@ final class ScenarioNode implements NodeView {
   private record WaitingSend(long afterPersistId, Send send) {}
 
   private final ScenarioCluster cluster;
-  private final CoreConfig config;
   private final long seed;
   private final SnapshotMeta initialBase;
 
+  private CoreConfig config;
   private RaftCore core;
   private CoreStatus status;
   private LogImage cache;
@@ -63,6 +63,11 @@ final class ScenarioNode implements NodeView {
 
   private long durableId;
   private boolean holdsWrites;
+
+  /** The reports of a stalled state machine, which the core receives when the stall ends. */
+  private final List<Input> stalledReports = new ArrayList<>();
+
+  private boolean isStalled;
 
   ScenarioNode(ScenarioCluster cluster, CoreConfig config, long seed, LogImage durableLog) {
     this.cluster = cluster;
@@ -116,6 +121,10 @@ final class ScenarioNode implements NodeView {
     return durableLog;
   }
 
+  Optional<NodeId> successor() {
+    return core.successor();
+  }
+
   // Time.
 
   void passTime(long nanos) {
@@ -167,6 +176,10 @@ final class ScenarioNode implements NodeView {
       return;
     }
     stepOnce(input);
+    reportCompletions();
+  }
+
+  private void reportCompletions() {
     while (!completions.isEmpty()) {
       stepOnce(completions.removeFirst());
     }
@@ -251,9 +264,7 @@ final class ScenarioNode implements NodeView {
   /** Makes the oldest writes durable and reports them to the core. */
   void persistNow(int count) {
     persist(count);
-    while (!completions.isEmpty()) {
-      stepOnce(completions.removeFirst());
-    }
+    reportCompletions();
   }
 
   private void persist(int count) {
@@ -320,6 +331,10 @@ final class ScenarioNode implements NodeView {
       takeSnapshot();
     }
     SnapshotMeta meta = snapshot.orElseThrow();
+    if (meta.index() < send.atLeast()) {
+      completions.addLast(new Input.SnapshotFailed(send.to()));
+      return;
+    }
     sentSnapshots.put(meta.index(), meta);
     cluster.send(
         this,
@@ -330,6 +345,10 @@ final class ScenarioNode implements NodeView {
   /** Receives a message. The driver handles snapshot messages, and the core handles all others. */
   void receive(Envelope envelope) {
     if (running && envelope.message() instanceof Message.InstallSnapshotRequest request) {
+      if (request.meta().membership().membership().isWitness(id()) != isWitness()) {
+        cluster.print(id() + " ignores a snapshot for the other kind of member");
+        return;
+      }
       storeSnapshot(request.meta());
       cluster.send(
           this,
@@ -350,7 +369,22 @@ final class ScenarioNode implements NodeView {
     for (Entry entry : cache.entries(fromIndex, throughIndex)) {
       cluster.invariants().onApplied(this, entry);
     }
-    completions.addLast(new Input.Applied(throughIndex));
+    reportApplied(throughIndex);
+  }
+
+  private void reportApplied(long index) {
+    (isStalled ? stalledReports : completions).add(new Input.Applied(index));
+  }
+
+  void stallStateMachine() {
+    isStalled = true;
+  }
+
+  void resumeStateMachine() {
+    isStalled = false;
+    completions.addAll(stalledReports);
+    stalledReports.clear();
+    reportCompletions();
   }
 
   private void install(SnapshotMeta meta) {
@@ -358,7 +392,7 @@ final class ScenarioNode implements NodeView {
       throw new IllegalStateException(id() + " installs " + meta + ", but has stored " + snapshot);
     }
     cluster.invariants().onInstalled(this, meta);
-    completions.addLast(new Input.Applied(meta.index()));
+    reportApplied(meta.index());
   }
 
   private void serveReads() {
@@ -400,6 +434,8 @@ final class ScenarioNode implements NodeView {
     waitingSends.clear();
     waitingReads.clear();
     completions.clear();
+    stalledReports.clear();
+    isStalled = false;
     cache = durableLog.copy();
     cluster.invariants().onCrashed(this);
   }
@@ -408,10 +444,11 @@ final class ScenarioNode implements NodeView {
    * Replaces the disk of a crashed node with a blank one and restarts the node. The new disk contains only the initial
    * membership, or nothing if the node restarts as a newcomer.
    */
-  void wipe(boolean asNewcomer) {
+  void wipe(boolean asNewcomer, boolean asOtherKind) {
     if (running) {
       throw new IllegalStateException(id() + " is running");
     }
+    config = new CoreConfig(id(), config.group(), config.settings(), isWitness() != asOtherKind);
     cluster.invariants().onWiped(this);
     durableLog = new LogImage(asNewcomer ? SnapshotMeta.NONE : initialBase);
     cache = durableLog.copy();
@@ -453,8 +490,6 @@ final class ScenarioNode implements NodeView {
   void start() {
     cluster.invariants().onStarted(this);
     process(core.takeReady());
-    while (!completions.isEmpty()) {
-      stepOnce(completions.removeFirst());
-    }
+    reportCompletions();
   }
 }

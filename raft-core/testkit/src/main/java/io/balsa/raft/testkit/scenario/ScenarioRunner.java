@@ -25,7 +25,7 @@ import java.util.function.Predicate;
  *     [bootstrap=majority]                                              a majority of blank voters may start the group
  *     [priorities=n1:2] [witnesses=n3]                                  see "change"
  * elect n1                  quietly makes n1 the leader and settles
- * propose n1 "x=1" …        read n1 [lease]        transfer n1 n2        unreachable n2 n1        silent n2 n1
+ * propose n1 "x=1" …        read n1 [lease]        transfer n1 [n2]      unreachable n2 n1        silent n2 n1
  * change n1 voters=n1,n2 [learners=n3,n4] [promotable=n4] [expected=5@t2] [unguarded]
  *     [priorities=n1:2,n2:1] [witnesses=n4]
  * tick n1 heartbeat|election|250ms          advances time; also for a list of nodes or for all
@@ -39,7 +39,9 @@ import java.util.function.Predicate;
  * fail n1 n3                reports that n1 could not send its snapshot to n3
  * arriving n3 7             reports that n3 is receiving a snapshot through 7; 0 means no snapshot
  * crash n1, restart n1      loses everything that isn't durable
- * wipe n1                   restarts a crashed node with a blank disk as an initial voter; "wipe n1 newcomer" as a new node
+ * wipe n1                   restarts a crashed node with a blank disk as an initial voter; "wipe n1 newcomer" as a new node;
+ *     [other-kind]          a witness restarts as a data member, or the reverse
+ * stall n1, resume n1       the state machine stops applying entries and restoring snapshots; it continues
  * status [n1], log [n1], membership [n1], network
  * </pre>
  *
@@ -88,7 +90,7 @@ final class ScenarioRunner {
       case "propose" -> propose(node, command.words().subList(1, command.words().size()));
       case "read" -> node.step(new Input.ReadBarrier(++lastReadId, command.hasWord("lease")));
       case "change" -> change(node, command);
-      case "transfer" -> node.step(new Input.TransferLeadership(NodeId.of(command.word(1))));
+      case "transfer" -> transfer(node, command);
       case "unreachable" -> node.step(new Input.PeerUnreachable(NodeId.of(command.word(1))));
       case "silent" -> node.step(new Input.PeerSilent(NodeId.of(command.word(1))));
       case "drift" -> node.driftTime(ClusterSetup.nanos(command.word(1)));
@@ -102,7 +104,9 @@ final class ScenarioRunner {
       case "release" -> node.releaseWrites();
       case "crash" -> node.crash();
       case "restart" -> node.restart();
-      case "wipe" -> node.wipe(command.hasWord("newcomer"));
+      case "wipe" -> node.wipe(command.hasWord("newcomer"), command.hasWord("other-kind"));
+      case "stall" -> node.stallStateMachine();
+      case "resume" -> node.resumeStateMachine();
       default -> throw new IllegalArgumentException("unknown command: " + command.name());
     }
   }
@@ -119,6 +123,12 @@ final class ScenarioRunner {
     long first = lastProposalId + 1;
     lastProposalId += texts.size();
     node.step(new Input.Propose(first, texts.stream().map(Bytes::utf8).toList()));
+  }
+
+  private static void transfer(ScenarioNode node, Command command) {
+    Optional<NodeId> target =
+        command.words().size() > 1 ? Optional.of(NodeId.of(command.word(1))) : node.successor();
+    target.ifPresent(successor -> node.step(new Input.TransferLeadership(successor)));
   }
 
   private void change(ScenarioNode node, Command command) {

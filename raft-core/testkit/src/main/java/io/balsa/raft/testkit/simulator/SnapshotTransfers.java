@@ -45,10 +45,10 @@ final class SnapshotTransfers<S extends StateMachine<?>> {
   }
 
   void begin(SimNode<S> sender, Send.SendSnapshot send) {
-    if (!sender.isLeader() || sender.status().term() != send.term()) {
-      sender.feed(
-          new Input.SnapshotFailed(
-              send.to())); // the snapshot may contain entries of terms after send.term()
+    // A former leader's snapshot may contain entries of terms after send.term().
+    boolean isDeposed = !sender.isLeader() || sender.status().term() != send.term();
+    if (isDeposed || sender.applier().appliedIndex() < send.atLeast()) {
+      sender.feed(new Input.SnapshotFailed(send.to()));
       return;
     }
     simulation.pass(CrashPoint.SNAPSHOT_READ_FOR_PEER, sender);
@@ -169,11 +169,13 @@ final class SnapshotTransfers<S extends StateMachine<?>> {
 
     /**
      * Returns whether the receiver accepts a new transfer. As in the real driver, the leader's term must already be
-     * durable on the receiver's disk.
+     * durable on the receiver's disk, and the snapshot's membership must show the receiver's kind.
      */
     private boolean acceptsTransfer() {
       return term == receiver.status().term()
           && term <= receiver.durableLog().hardState().term()
+          && snapshot.meta().membership().membership().isWitness(receiver.id())
+              == receiver.isWitness()
           && random.nextInt(10) > 0
           && !receiver.applier().hasPendingInstall();
     }

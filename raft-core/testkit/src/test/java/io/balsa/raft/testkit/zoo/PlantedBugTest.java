@@ -44,6 +44,7 @@ final class PlantedBugTest {
           "CORE_LEASE_OF_A_MINORITY",
           "CORE_LEASE_IGNORES_DRIFT",
           "CORE_QUIESCES_WITH_LAGGING_FOLLOWER",
+          "CORE_WITNESS_AWAITS_NEWEST_MEMBERSHIP",
           "CORE_WOKEN_FOLLOWER_TIMES_OUT");
 
   private static List<DetectableBug> selectedBugs() {

@@ -122,7 +122,8 @@ final class MessageDecoder {
   }
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {
-    return new Message.HeartbeatResponse(term(w.getTerm()), w.getReadSequence(), w.getRests());
+    return new Message.HeartbeatResponse(
+        term(w.getTerm()), w.getReadSequence(), w.getRests(), w.getLagging());
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {

@@ -108,7 +108,8 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
         WireHeartbeatResponse.newBuilder()
             .setTerm(m.term())
             .setReadSequence(m.readSequence())
-            .setRests(m.quiescent()));
+            .setRests(m.quiescent())
+            .setLagging(m.lagging()));
   }
 
   @Override
