@@ -35,8 +35,8 @@ for program in balsa balsactl; do
     grep -q 'AOT Code Cache is empty' "$work/errors" || fail "has an AOT cache with machine code for this processor"
   done
 
-  # Each of these options causes a warning; the JVM has two ways to print warnings.
-  run 512m '-Xlog:gc+class+cds+safepoint -XX:UseAVX=0 -XX:+UseFMA'
-  [ "$(grep -c warning "$work/errors")" -ge 2 ] || fail "doesn't print the JVM's warnings to standard error"
-  cmp -s "$work/output" "$work/version" || fail "prints the JVM's warnings to standard output"
+  # The JVM has a log and a console. The first option causes a warning in the log, and the second one writes to the console.
+  run 512m '-Xlog:gc+class+cds+safepoint -XX:+PrintCommandLineFlags'
+  grep -q warning "$work/errors" || fail "doesn't print the JVM's warnings to standard error"
+  cmp -s "$work/output" "$work/version" || fail "prints the JVM's messages to standard output"
 done
