@@ -23,15 +23,9 @@ public final class Health {
     return isHealthy(member, TIMEOUT);
   }
 
-  /** Like {@link #isHealthy(MemberSpec)}, for a member that uses TLS. */
-  public static boolean isHealthy(MemberSpec member, SSLSocketFactory certificates) {
-    try {
-      var connection = (HttpsURLConnection) open("https://" + member.endpoint());
-      connection.setSSLSocketFactory(certificates);
-      return isHealthy(connection, TIMEOUT);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Like {@link #isHealthy(MemberSpec)}, through a connection that isn't established yet. */
+  public static boolean isHealthy(HttpURLConnection connection) {
+    return isHealthy(connection, TIMEOUT);
   }
 
   /** Like {@link #isHealthy(MemberSpec)}, with a different timeout. */

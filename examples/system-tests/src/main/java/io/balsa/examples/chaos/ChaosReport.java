@@ -41,7 +41,8 @@ record ChaosReport(
     for (Map.Entry<String, Tally> phase : tallies.entrySet()) {
       Tally tally = phase.getValue();
       if (!faults.containsKey(phase.getKey())) {
-        if (tally.nanos() > 0 && tally.okRate() < CALM_OK_RATE_MIN) {
+        boolean isCold = phase.getKey().equals(ChaosRun.WARM_UP_PHASE);
+        if (!isCold && tally.nanos() > 0 && tally.okRate() < CALM_OK_RATE_MIN) {
           phases.add(phase.getKey());
         }
       } else {

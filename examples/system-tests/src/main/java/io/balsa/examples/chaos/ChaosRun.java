@@ -10,6 +10,8 @@ import io.balsa.examples.chaos.cluster.Certificates;
 import io.balsa.examples.chaos.cluster.ChaosCluster;
 import io.balsa.examples.chaos.cluster.ChaosSpec;
 import io.balsa.examples.chaos.cluster.ServerCommand;
+import io.balsa.examples.chaos.fault.Accounts;
+import io.balsa.examples.chaos.fault.AuthFaults;
 import io.balsa.examples.chaos.fault.FailpointFaults;
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.FaultContext;
@@ -18,6 +20,9 @@ import io.balsa.examples.chaos.fault.Nemesis;
 import io.balsa.examples.chaos.history.HistoryFiles;
 import io.balsa.examples.chaos.history.Operation;
 import io.balsa.examples.chaos.history.Recorder;
+import io.balsa.examples.chaos.probe.Intruder;
+import io.balsa.examples.chaos.probe.Probe;
+import io.balsa.examples.chaos.probe.Revisions;
 import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.chaos.workload.Workload;
 import io.balsa.examples.process.Await;
@@ -34,12 +39,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** One chaos run, from the start of the members to the verdicts. Single-threaded. */
 final class ChaosRun {
+  /** The phase in which the JVMs are still slow, so that it has no minimum rate. */
+  static final String WARM_UP_PHASE = "warm-up";
+
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration WARM_UP = Duration.ofSeconds(4);
-  private static final Duration FIRST_DEADLINE = Duration.ofSeconds(60);
 
   /** The number of members that faults may add at run time. */
   private static final int SPARE_MEMBERS = 2;
@@ -52,6 +60,8 @@ final class ChaosRun {
   private final Recorder recorder;
   private final Map<MemberSpec, MemberCalls> calls = new LinkedHashMap<>();
   private final Workload workload;
+  private final Findings intrusions;
+  private final Accounts accounts;
 
   ChaosRun(ChaosPlan plan, ChaosCluster cluster, Recorder recorder, Progress progress) {
     this.plan = plan;
@@ -59,8 +69,13 @@ final class ChaosRun {
     this.recorder = recorder;
     this.progress = progress;
     this.workload = plan.workload().create();
+    this.intrusions = new Findings("intruders", progress::log);
+    this.accounts = new Accounts(intrusions);
     Optional<SslContext> tls = cluster.spec().certificates().map(Certificates::forGrpc);
-    cluster.spec().members().forEach(m -> calls.put(m, new MemberCalls(m, tls, CALL_TIMEOUT)));
+    cluster
+        .spec()
+        .members()
+        .forEach(m -> calls.put(m, new MemberCalls(m, tls, CALL_TIMEOUT, accounts.root())));
   }
 
   /** Starts a cluster, executes the plan, and closes the cluster. */
@@ -80,16 +95,18 @@ final class ChaosRun {
 
   private ChaosReport run() {
     Watchers watchers = new Watchers(workload.watches(), recorder, this::members);
-    FaultContext world = new FaultContext(cluster, calls, watchers::compactable, progress::log);
+    FaultContext world =
+        new FaultContext(cluster, calls, watchers::compactable, accounts, progress::log);
     List<Fault> faults = available(world);
     Nemesis nemesis = new Nemesis(world, faults, plan.seed(), recorder);
     try (Resources resources = new Resources(cluster)) {
       recorder.phase("start");
+      Findings revisions = new Findings("revisions", progress::log);
+      startProbes(world, new Revisions(revisions));
       ClientThreads clients = new ClientThreads(plan, workload, recorder, this::members);
-      Await.until("the first operation succeeds", FIRST_DEADLINE, () -> recorder.lastOkNanos() > 0);
-      recorder.phase("warm-up");
+      recorder.phase(WARM_UP_PHASE);
       pause(WARM_UP);
-      Findings liveness = new Findings("liveness");
+      Findings liveness = new Findings("liveness", progress::log);
       if (plan.failpoints()) {
         cluster.setStartOptions(someWithFailpoints(new SplittableRandom(plan.seed() + 2)));
       }
@@ -110,7 +127,9 @@ final class ChaosRun {
       }
       clients.end();
       recorder.phase("end");
-      List<Verdict> verdicts = new ArrayList<>(List.of(Verdict.of(liveness)));
+      cluster.unexpectedExits().forEach(liveness::violated);
+      List<Verdict> verdicts = new ArrayList<>();
+      Stream.of(liveness, revisions, intrusions).map(Verdict::of).forEach(verdicts::add);
       verdicts.addAll(check(watchers));
       verdicts.add(resources.check());
       Map<String, Recorder.Tally> tallies = recorder.tallies();
@@ -121,6 +140,15 @@ final class ChaosRun {
       watchers.close();
       calls.values().forEach(MemberCalls::close);
     }
+  }
+
+  private void startProbes(FaultContext world, Revisions revisions) {
+    boolean authenticates = plan.faults().stream().anyMatch(AuthFaults.all()::contains);
+    if (authenticates) {
+      accounts.setUp(world);
+    }
+    List<Intruder> intruders = authenticates ? accounts.intruders() : List.of();
+    calls.values().forEach(member -> new Probe(cluster, member, revisions, intruders).start());
   }
 
   private static ChaosCluster.StartOptions someWithFailpoints(SplittableRandom random) {
@@ -176,9 +204,8 @@ final class ChaosRun {
   private List<Fault> available(FaultContext world) {
     List<Fault> available = new ArrayList<>();
     for (Fault fault : new LinkedHashSet<>(plan.faults())) {
-      Optional<String> missing = fault.missingRequirement(world);
-      if (missing.isPresent()) {
-        progress.log("skipping fault " + fault.name() + ": it needs " + missing.get());
+      if (!fault.isPossible().test(world)) {
+        progress.log("skipping fault " + fault.name() + ": it needs " + fault.requirement());
       } else {
         plan.faults().stream().filter(fault::equals).forEach(available::add);
       }

@@ -2,10 +2,14 @@ package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.history.Recorder;
+import io.balsa.examples.chaos.model.KvRequest;
 import io.balsa.examples.chaos.workload.Client;
 import io.balsa.examples.chaos.workload.Workload;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
@@ -15,6 +19,7 @@ import java.util.function.Supplier;
 /** Runs each client on its own thread until {@link #end} is called. */
 final class ClientThreads {
   private static final long JOIN_MILLIS = 60_000;
+  private static final int BALLAST_BYTES = 180_000;
 
   private final List<Thread> threads = new ArrayList<>();
   private final CountDownLatch stop = new CountDownLatch(1);
@@ -27,11 +32,27 @@ final class ClientThreads {
     SplittableRandom random = new SplittableRandom(plan.seed() + 1);
     for (int i = 0; i < plan.clients(); i++) {
       Client client = new Client(i, plan.clients(), recorder, random.split(), members);
+      if (i == 0) {
+        writeBallast(client);
+      }
       long pauseMicros = TimeUnit.SECONDS.toMicros(plan.clients()) / plan.rate();
       Thread thread = new Thread(() -> run(workload, client, pauseMicros), "client-" + i);
       thread.setDaemon(true);
       threads.add(thread);
       thread.start();
+    }
+  }
+
+  /** Stores about 1 MB, so that the transfer of a snapshot over a slow link takes long. */
+  private static void writeBallast(Client client) {
+    byte[] bytes = new byte[BALLAST_BYTES];
+    for (String key : List.of("z1", "z2", "z3", "z4")) {
+      client.random().nextBytes(bytes);
+      String text = Base64.getEncoder().encodeToString(bytes);
+      Await.until(
+          "the first writes succeed",
+          Duration.ofSeconds(60),
+          () -> client.call(KvRequest.put(key, client.uniqueValue() + text)).isPresent());
     }
   }
 

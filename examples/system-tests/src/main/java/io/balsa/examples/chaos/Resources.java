@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Samples each member's memory, threads and file descriptors every two seconds on its own thread. Linux only. */
 final class Resources implements AutoCloseable {
-  /** The limit of a member's resident memory. The heap uses 192 MiB; the rest is for the JVM, RocksDB and Netty. */
+  /** The limit of a member's resident memory. The heap uses 32 MiB; the rest is for the JVM, RocksDB and Netty. */
   private static final long RSS_KB_MAX = 900 * 1024;
 
   private static final long THREADS_MAX = 250;

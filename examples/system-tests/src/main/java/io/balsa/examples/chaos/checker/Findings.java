@@ -2,30 +2,39 @@ package io.balsa.examples.chaos.checker;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
-/** Collects the results of one check. Single-threaded. */
+/** Collects the results of one check. Thread-safe. */
 public final class Findings {
   private static final int MESSAGES_MAX = 10;
   private static final int CHARS_MAX = 1000;
 
   private final String check;
+  private final Consumer<String> log;
   private final List<String> messages = new ArrayList<>();
   private long count;
   private long checked;
 
   public Findings(String check) {
+    this(check, message -> {});
+  }
+
+  /** @param log receives the first violations when they occur */
+  public Findings(String check, Consumer<String> log) {
     this.check = check;
+    this.log = log;
   }
 
   /** Counts one checked item, such as an operation or an event. */
-  public void checked() {
+  public synchronized void checked() {
     checked++;
   }
 
-  public void violated(String message) {
+  public synchronized void violated(String message) {
     count++;
     if (messages.size() < MESSAGES_MAX) {
       messages.add(truncate(message));
+      log.accept("VIOLATED " + check + ": " + message);
     }
   }
 
@@ -43,15 +52,15 @@ public final class Findings {
     return check;
   }
 
-  long checkedCount() {
+  synchronized long checkedCount() {
     return checked;
   }
 
-  List<String> messages() {
-    return messages;
+  synchronized List<String> messages() {
+    return List.copyOf(messages);
   }
 
-  long count() {
+  synchronized long count() {
     return count;
   }
 }

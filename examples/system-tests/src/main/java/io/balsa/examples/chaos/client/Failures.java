@@ -11,6 +11,7 @@ import java.util.Set;
  */
 public final class Failures {
   private static final String SERVER_PREFIX = "etcdserver: ";
+  private static final String NOT_READY = "balsa: this member isn't ready";
 
   /** An etcd error message with one of these codes means that the server didn't apply the request. */
   private static final Set<Status.Code> REJECTION_CODES =
@@ -32,8 +33,8 @@ public final class Failures {
   private static boolean wasRejected(Status status) {
     String text = status.getDescription();
     return text != null
-        && text.startsWith(SERVER_PREFIX)
-        && REJECTION_CODES.contains(status.getCode());
+        && (text.startsWith(NOT_READY)
+            || (text.startsWith(SERVER_PREFIX) && REJECTION_CODES.contains(status.getCode())));
   }
 
   /** Returns whether the call failed because the client couldn't connect. */

@@ -57,6 +57,17 @@ public final class KvWire {
     throw new IllegalArgumentException("unsupported request: " + request);
   }
 
+  /** Sends a transaction that passes through the log with the value, but changes nothing because its condition is false. */
+  public static void writeToLog(MemberCalls member, byte[] value) {
+    PutRequest.Builder put =
+        PutRequest.newBuilder().setKey(bytes("never")).setValue(ByteString.copyFrom(value));
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .addCompare(compare(Compare.modIs("never", 1)))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put));
+    var unused = member.kv().txn(txn.build());
+  }
+
   private static KvResponse response(long revision, KvResult result) {
     return new KvResponse(true, revision, List.of(result));
   }

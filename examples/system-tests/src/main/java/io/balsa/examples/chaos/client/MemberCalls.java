@@ -1,12 +1,16 @@
 package io.balsa.examples.chaos.client;
 
 import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.lock.LockGrpc;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -21,31 +25,50 @@ public final class MemberCalls implements AutoCloseable {
   private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
   private final MemberSpec member;
-  private final ManagedChannel channel;
+  private final ManagedChannel connection;
+  private final Channel channel;
   private final Duration timeout;
 
   /** @param tls empty for a plaintext connection */
-  public MemberCalls(MemberSpec member, Optional<SslContext> tls, Duration timeout) {
+  public MemberCalls(
+      MemberSpec member,
+      Optional<SslContext> tls,
+      Duration timeout,
+      ClientInterceptor... interceptors) {
     this.member = member;
     this.timeout = timeout;
     NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(MemberSpec.HOST, member.clientPort())
             .disableRetry()
             .maxInboundMessageSize(RESPONSE_BYTES_MAX);
-    this.channel =
+    this.connection =
         (tls.isPresent() ? builder.sslContext(tls.get()) : builder.usePlaintext()).build();
+    this.channel = ClientInterceptors.intercept(connection, interceptors);
   }
 
   public MemberSpec member() {
     return member;
   }
 
+  public Channel channel() {
+    return channel;
+  }
+
+  /** Returns the same connection without the interceptors. */
+  public Channel anonymousChannel() {
+    return connection;
+  }
+
+  public AuthGrpc.AuthBlockingStub auth(Duration timeout) {
+    return timed(AuthGrpc.newBlockingStub(channel), timeout);
+  }
+
   public KVGrpc.KVBlockingStub kv() {
-    return timed(KVGrpc.newBlockingStub(channel));
+    return timed(KVGrpc.newBlockingStub(channel), timeout);
   }
 
   public LeaseGrpc.LeaseBlockingStub lease() {
-    return timed(LeaseGrpc.newBlockingStub(channel));
+    return timed(LeaseGrpc.newBlockingStub(channel), timeout);
   }
 
   /** Returns the stub for keep-alive streams, without a deadline. */
@@ -54,16 +77,15 @@ public final class MemberCalls implements AutoCloseable {
   }
 
   public LockGrpc.LockBlockingStub lock(Duration timeout) {
-    return LockGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return timed(LockGrpc.newBlockingStub(channel), timeout);
   }
 
   public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-    return timed(MaintenanceGrpc.newBlockingStub(channel));
+    return timed(MaintenanceGrpc.newBlockingStub(channel), timeout);
   }
 
   public ClusterGrpc.ClusterBlockingStub cluster() {
-    return timed(ClusterGrpc.newBlockingStub(channel));
+    return timed(ClusterGrpc.newBlockingStub(channel), timeout);
   }
 
   /** Returns the stub for watches, without a deadline. */
@@ -73,23 +95,26 @@ public final class MemberCalls implements AutoCloseable {
 
   /** Returns the maintenance stub with the given deadline, for slow calls. */
   public MaintenanceGrpc.MaintenanceBlockingStub maintenance(Duration timeout) {
-    return MaintenanceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return timed(MaintenanceGrpc.newBlockingStub(channel), timeout);
+  }
+
+  public boolean isConnected() {
+    return connection.getState(true) == ConnectivityState.READY;
   }
 
   /** Reconnects immediately instead of waiting for the backoff. */
   public void reconnect() {
-    if (channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.resetConnectBackoff();
+    if (connection.getState(true) == ConnectivityState.TRANSIENT_FAILURE) {
+      connection.resetConnectBackoff();
     }
   }
 
   @Override
   public void close() {
-    channel.shutdownNow();
+    connection.shutdownNow();
   }
 
-  private <S extends AbstractStub<S>> S timed(S stub) {
+  private static <S extends AbstractStub<S>> S timed(S stub, Duration timeout) {
     return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

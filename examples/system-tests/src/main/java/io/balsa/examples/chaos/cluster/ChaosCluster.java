@@ -11,7 +11,9 @@ import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
@@ -32,6 +35,9 @@ import javax.net.ssl.SSLSocketFactory;
 public final class ChaosCluster implements AutoCloseable {
   private static final Duration EXIT_DEADLINE = Duration.ofSeconds(20);
   private static final Duration HEALTHY_DEADLINE = Duration.ofSeconds(180);
+
+  /** The exit codes after an orderly stop, SIGKILL and SIGTERM. */
+  private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
 
   private record Child(Process process, ProcessRef ref) {}
 
@@ -44,9 +50,11 @@ public final class ChaosCluster implements AutoCloseable {
   // All guarded by this.
   private final Map<String, Child> children = new TreeMap<>();
   private final List<MemberSpec> members = new ArrayList<>();
-  private final Map<String, List<MemberSpec>> joinedAs = new HashMap<>();
+  private final Set<MemberSpec> joined = new HashSet<>();
   private StartOptions startOptions = member -> Start.PLAIN;
   private final Set<String> modified = new HashSet<>();
+  private final Set<String> mayExit = new HashSet<>();
+  private final List<String> unexpectedExits = new ArrayList<>();
   private boolean closed;
 
   /** Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start. */
@@ -88,24 +96,20 @@ public final class ChaosCluster implements AutoCloseable {
       try {
         Files.createDirectories(from.dir());
         Files.writeString(hostsFile(from), spec.hosts(from));
+        Files.writeString(ChaosSpec.tokenKey(from), "the key that signs the tokens of all members");
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
       for (MemberSpec to : spec.members()) {
         if (!from.equals(to)) {
-          openLink(from, to, to.peerPort());
-          openLink(from, to, to.clientPort());
+          links.open(
+              from.name(),
+              to.name(),
+              new InetSocketAddress(spec.linkAddress(from, to), to.peerPort()),
+              new InetSocketAddress(MemberSpec.HOST, to.peerPort()));
         }
       }
     }
-  }
-
-  private void openLink(MemberSpec from, MemberSpec to, int port) {
-    links.open(
-        from.name(),
-        to.name(),
-        new InetSocketAddress(spec.linkAddress(from, to), port),
-        new InetSocketAddress(MemberSpec.HOST, port));
   }
 
   private static Path hostsFile(MemberSpec member) {
@@ -138,14 +142,14 @@ public final class ChaosCluster implements AutoCloseable {
   /** Starts a member that has just been added to the cluster, without additional options. */
   public synchronized void join(MemberSpec member) {
     members.add(member);
-    joinedAs.put(member.name(), List.copyOf(members));
+    joined.add(member);
     launch(member, Start.PLAIN);
+    mayExit.remove(member.name());
   }
 
   /** Deletes the record of a member that was removed from the cluster. */
   public synchronized void leave(MemberSpec member) {
     members.remove(member);
-    joinedAs.remove(member.name());
   }
 
   /** Starts the member unless it is running. Returns before it is ready. */
@@ -161,11 +165,11 @@ public final class ChaosCluster implements AutoCloseable {
     if (isRunning(member)) {
       return;
     }
-    List<MemberSpec> joined = joinedAs.get(member.name());
+    checkExit(member);
     List<String> command =
-        joined == null
-            ? spec.command(server, member)
-            : spec.command(server, member, joined, "existing");
+        joined.contains(member)
+            ? spec.command(server, member, members, "existing")
+            : spec.command(server, member, spec.initialMembers(), "new");
     Map<String, String> environment =
         new HashMap<>(ChaosSpec.environment(hostsFile(member), start.jvmOptions()));
     environment.putAll(start.environment());
@@ -175,6 +179,33 @@ public final class ChaosCluster implements AutoCloseable {
       modified.remove(member.name());
     } else {
       modified.add(member.name());
+    }
+  }
+
+  /** Records that a fault or a removal may make the member exit by itself, at any time until it is replaced. */
+  public synchronized void permitExit(MemberSpec member) {
+    mayExit.add(member.name());
+  }
+
+  /** Returns a message for each restart of a member that had exited without a reason. */
+  public synchronized List<String> unexpectedExits() {
+    return List.copyOf(unexpectedExits);
+  }
+
+  private void checkExit(MemberSpec member) {
+    Child last = children.get(member.name());
+    if (last == null || STOPPED.contains(last.process().exitValue())) {
+      return;
+    }
+    boolean hasReason = isModified(member) || mayExit.contains(member.name());
+    List<String> log = LogTail.of(member.logFile());
+    if (!hasReason || log.stream().anyMatch(line -> line.contains("OutOfMemoryError"))) {
+      unexpectedExits.add(
+          "%s exited with code %d: %s"
+              .formatted(
+                  member.name(),
+                  last.process().exitValue(),
+                  LogTail.latestMessage(member.logFile())));
     }
   }
 
@@ -190,9 +221,19 @@ public final class ChaosCluster implements AutoCloseable {
 
   /** Returns whether the member reports that it can serve requests. */
   public boolean isHealthy(MemberSpec member) {
-    return certificates.isPresent()
-        ? Health.isHealthy(member, certificates.get())
-        : Health.isHealthy(member);
+    return Health.isHealthy(http(member, "/health"));
+  }
+
+  /** Returns a connection to a path of the member's client port. It isn't established yet. */
+  public HttpURLConnection http(MemberSpec member, String path) {
+    try {
+      URI uri = URI.create(spec.url(MemberSpec.HOST, member.clientPort()) + path);
+      var connection = (HttpURLConnection) uri.toURL().openConnection();
+      certificates.ifPresent(tls -> ((HttpsURLConnection) connection).setSSLSocketFactory(tls));
+      return connection;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public synchronized ProcessRef process(MemberSpec member) {

@@ -87,12 +87,8 @@ public record ChaosSpec(
     return member.name() + DOMAIN;
   }
 
-  private String url(String host, int port) {
+  String url(String host, int port) {
     return (certificates.isPresent() ? "https://" : "http://") + host + ":" + port;
-  }
-
-  List<String> command(ServerCommand server, MemberSpec member) {
-    return command(server, member, initialMembers(), "new");
   }
 
   /** Returns the command line of a member with the given initial cluster and {@code --initial-cluster-state}. */
@@ -112,8 +108,15 @@ public record ChaosSpec(
                 .collect(Collectors.joining(",")));
     command.add("--initial-cluster-state=" + state);
     command.addAll(EAGER_FLAGS);
+    // Unlike a simple token, a signed token outlives a restart, so only the users decide on access.
+    command.add("--auth-token=jwt,sign-method=HS256,ttl=1000h,priv-key=" + tokenKey(member));
+    command.add("--bcrypt-cost=4");
     certificates.ifPresent(files -> command.addAll(files.flags(member)));
     return command;
+  }
+
+  static Path tokenKey(MemberSpec member) {
+    return member.dir().resolve("token.key");
   }
 
   /** Returns the environment variables for every member. */
@@ -122,7 +125,7 @@ public record ChaosSpec(
     options.add("-Djdk.net.hosts.file=" + hostsFile);
     options.addAll(jvmOptions);
     return Map.of(
-        "JAVA_OPTS", String.join(" ", options), "BALSA_HEAP", "192m", "BALSA_JIT", "quick");
+        "JAVA_OPTS", String.join(" ", options), "BALSA_HEAP", "32m", "BALSA_JIT", "quick");
   }
 
   private int number(MemberSpec member) {

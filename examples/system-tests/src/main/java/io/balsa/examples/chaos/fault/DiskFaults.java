@@ -1,5 +1,8 @@
 package io.balsa.examples.chaos.fault;
 
+import static io.balsa.examples.chaos.fault.Fault.fault;
+
+import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.MemberSpec;
@@ -10,127 +13,100 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /** Disk faults: full, failing, slow, corrupted and lost disks. Stateless. */
 final class DiskFaults {
+  static final Fault FULL_DISK =
+      fault(
+              "disk-full",
+              "a member's disk is full; needs permission to mount a file system",
+              DiskFaults::fillDisk)
+          .needing(
+              "permission to mount a file system", world -> !Mounts.of(world.cluster()).isEmpty());
+
+  private static final int BLOCK_BYTES = 64 * 1024;
+  private static final String CALLS = "fsync,fdatasync";
+  private static final Duration END_DEADLINE = Duration.ofSeconds(10);
+
   private DiskFaults() {}
 
   static List<Fault> all() {
     return List.of(
-        new FullDisk(),
-        new Traced("eio", "fsync fails permanently with EIO", "error=EIO:when=3+"),
-        new Traced("slow-disk", "each fsync is delayed by 0.3 s", "delay_enter=300000"),
-        new ReplacingFault(
-            "corrupt", "bits are flipped in a stopped member's files", DiskFaults::corrupt),
-        new ReplacingFault(
-            "disk-loss", "a member loses all its files and is replaced", DiskFaults::lose));
+        FULL_DISK,
+        traced("eio", "fsync fails permanently with EIO", "error=EIO:when=3+"),
+        traced("slow-disk", "each fsync is delayed by 0.3 s", "delay_enter=300000"),
+        fault("corrupt", "bits are flipped in a stopped member's files", DiskFaults::corrupt)
+            .costingMember(),
+        fault("disk-loss", "a member loses all its files and is replaced", DiskFaults::lose)
+            .costingMember());
   }
 
   /** Fills a member's disk. Affects only members whose data directory is on a separate file system. */
-  static final class FullDisk implements Fault {
-    private static final int BLOCK_BYTES = 64 * 1024;
+  private static Injection fillDisk(FaultContext world, SplittableRandom random) {
+    MemberSpec victim = FaultContext.any(random, Mounts.of(world.cluster()));
+    world.cluster().permitExit(victim);
+    Path ballast = victim.dataDir().resolve("ballast");
+    long bytes = fill(ballast);
+    return new Injection(
+        world.text(victim) + " with " + (bytes >> 20) + " MiB",
+        FaultContext.between(random, 1_000, 6_000),
+        () -> remove(ballast));
+  }
 
-    @Override
-    public String name() {
-      return "disk-full";
-    }
-
-    @Override
-    public String meaning() {
-      return "a member's disk is full; needs permission to mount a file system";
-    }
-
-    @Override
-    public Optional<String> missingRequirement(FaultContext world) {
-      return Mounts.of(world.cluster()).isEmpty()
-          ? Optional.of("permission to mount a file system")
-          : Optional.empty();
-    }
-
-    @Override
-    public Injection inject(FaultContext world, SplittableRandom random) {
-      MemberSpec victim = FaultContext.any(random, Mounts.of(world.cluster()));
-      Path ballast = victim.dataDir().resolve("ballast");
-      long bytes = fill(ballast);
-      return new Injection(
-          world.text(victim) + " with " + (bytes >> 20) + " MiB",
-          FaultContext.between(random, 1_000, 6_000),
-          () -> remove(ballast));
-    }
-
-    private static long fill(Path ballast) {
-      byte[] block = new byte[BLOCK_BYTES];
-      long bytes = 0;
-      try (RandomAccessFile file = new RandomAccessFile(ballast.toFile(), "rw")) {
-        while (true) {
-          file.write(block);
-          bytes += block.length;
-        }
-      } catch (IOException full) {
-        return bytes;
+  private static long fill(Path ballast) {
+    byte[] block = new byte[BLOCK_BYTES];
+    long bytes = 0;
+    try (RandomAccessFile file = new RandomAccessFile(ballast.toFile(), "rw")) {
+      while (true) {
+        file.write(block);
+        bytes += block.length;
       }
+    } catch (IOException full) {
+      return bytes;
     }
+  }
 
-    private static void remove(Path ballast) {
-      try {
-        Files.deleteIfExists(ballast);
-      } catch (IOException e) {
-        throw new ExampleException("can't delete " + ballast + ": " + e, e);
-      }
+  private static void remove(Path ballast) {
+    try {
+      Files.deleteIfExists(ballast);
+    } catch (IOException e) {
+      throw new ExampleException("can't delete " + ballast + ": " + e, e);
     }
   }
 
   /** Uses strace to change the result or duration of fsync. */
-  private record Traced(String name, String meaning, String injection) implements Fault {
-    private static final String CALLS = "fsync,fdatasync";
-    private static final Duration END_DEADLINE = Duration.ofSeconds(10);
+  private static Fault traced(String name, String meaning, String injection) {
+    return fault(name, meaning, (world, random) -> trace(world, random, injection))
+        .needing("strace (Debian: strace)", world -> ExternalTools.onPath("strace").isPresent());
+  }
 
-    @Override
-    public Optional<String> missingRequirement(FaultContext world) {
-      return ExternalTools.onPath("strace").isEmpty()
-          ? Optional.of("strace (Debian: strace)")
-          : Optional.empty();
-    }
+  private static Injection trace(FaultContext world, SplittableRandom random, String injection) {
+    MemberSpec victim = world.victim(random);
+    String name = world.text(victim);
+    world.cluster().permitExit(victim);
+    String pid = Long.toString(world.cluster().process(victim).pid());
+    String command =
+        "strace -f -q -o /dev/null -p %s -e trace=%s -e inject=%s:%s"
+            .formatted(pid, CALLS, CALLS, injection);
+    Process strace = ExternalTools.start(List.of(command.split(" ")));
+    Duration hold = FaultContext.between(random, 2_000, 6_000);
+    return new Injection(
+        name + " for " + hold.toMillis() + " ms", hold, () -> detach(world, victim, strace));
+  }
 
-    @Override
-    public Injection inject(FaultContext world, SplittableRandom random) {
-      MemberSpec victim = world.victim(random);
-      String name = world.text(victim);
-      String pid = Long.toString(world.cluster().process(victim).pid());
-      Process strace =
-          ExternalTools.start(
-              List.of(
-                  "strace",
-                  "-f",
-                  "-q",
-                  "-o",
-                  "/dev/null",
-                  "-p",
-                  pid,
-                  "-e",
-                  "trace=" + CALLS,
-                  "-e",
-                  "inject=" + CALLS + ":" + injection));
-      Duration hold = FaultContext.between(random, 2_000, 6_000);
-      return new Injection(
-          name + " for " + hold.toMillis() + " ms", hold, () -> detach(world, victim, strace));
+  private static void detach(FaultContext world, MemberSpec victim, Process strace) {
+    boolean stopped = !world.cluster().isRunning(victim);
+    strace.destroy();
+    if (!Await.holds(END_DEADLINE, () -> !strace.isAlive())) {
+      strace.destroyForcibly();
     }
-
-    private static void detach(FaultContext world, MemberSpec victim, Process strace) {
-      boolean stopped = !world.cluster().isRunning(victim);
-      strace.destroy();
-      if (!Await.holds(END_DEADLINE, () -> !strace.isAlive())) {
-        strace.destroyForcibly();
-      }
-      world.log(victim.name() + (stopped ? " has stopped" : " is still running"));
-    }
+    world.log(victim.name() + (stopped ? " has stopped" : " is still running"));
   }
 
   /** Flips bits in the files of a stopped member. */
-  private static Fault.Injection corrupt(FaultContext world, SplittableRandom random) {
+  private static Injection corrupt(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.replaceable(random);
     String name = world.text(victim);
     world.cluster().kill(victim);
@@ -139,7 +115,7 @@ final class DiskFaults {
     int flips = random.nextInt(1, 9);
     world.markCorrupted(victim);
     flip(file, flips, random);
-    return new Fault.Injection(
+    return new Injection(
         name + ": " + flips + " bits in " + victim.dataDir().relativize(file),
         Duration.ZERO,
         () -> world.cluster().launch(victim));
@@ -176,11 +152,11 @@ final class DiskFaults {
   }
 
   /** Deletes all files of a member. */
-  private static Fault.Injection lose(FaultContext world, SplittableRandom random) {
+  private static Injection lose(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.replaceable(random);
     String name = world.text(victim);
     world.lose(victim);
-    return new Fault.Injection(
+    return new Injection(
         name, FaultContext.between(random, 1_000, 5_000), () -> world.replace(victim));
   }
 }

@@ -1,8 +1,9 @@
 package io.balsa.examples.chaos.fault;
 
-import static io.balsa.examples.chaos.fault.ProcessFaults.fault;
+import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.cluster.ChaosCluster.Start;
+import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.raft.failpoint.Failpoint;
@@ -56,13 +57,13 @@ public final class FailpointFaults {
     };
   }
 
-  private static Fault.Injection failpoint(FaultContext world, SplittableRandom random) {
+  private static Injection failpoint(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     String arming = arming(random);
     String description = world.text(victim) + " " + arming;
     world.cluster().kill(victim);
     world.cluster().launch(victim, start(arming));
-    return new Fault.Injection(
+    return new Injection(
         description,
         FaultContext.between(random, 6_000, 12_000),
         () -> {

@@ -1,31 +1,53 @@
 package io.balsa.examples.chaos.fault;
 
 import java.time.Duration;
-import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Predicate;
 
-/** A kind of fault. Stateless; called by the nemesis thread. */
-public interface Fault {
+/**
+ * A kind of fault. Immutable; called by the nemesis thread.
+ *
+ * @param name the name for the command line and the report
+ * @param meaning a short description for the help text
+ * @param requirement what the fault needs, for the message if {@code isPossible} is false
+ * @param isExclusive whether the fault is injected alone, because it destroys data or needs a majority to proceed
+ */
+public record Fault(
+    String name,
+    String meaning,
+    Injector injector,
+    String requirement,
+    Predicate<FaultContext> isPossible,
+    boolean isExclusive) {
 
-  /** Returns the name for the command line and the report. */
-  String name();
-
-  /** Returns a short description for the help text. */
-  String meaning();
-
-  /** Returns the unmet requirement that prevents the injection, or empty if the fault can be injected. */
-  default Optional<String> missingRequirement(FaultContext world) {
-    return Optional.empty();
+  /** Injects a fault, with choices drawn from {@code random}. */
+  @FunctionalInterface
+  interface Injector {
+    Injection inject(FaultContext world, SplittableRandom random);
   }
-
-  /** Returns whether the fault destroys data. Such a fault is injected alone, so that a majority keeps its data. */
-  default boolean isExclusive() {
-    return false;
-  }
-
-  /** Injects the fault, with choices drawn from {@code random}. */
-  Injection inject(FaultContext world, SplittableRandom random);
 
   /** An injected fault: its log text, its duration, and how to end it. {@code heal} needn't restart stopped members. */
-  record Injection(String what, Duration hold, Runnable heal) {}
+  record Injection(String what, Duration hold, Runnable heal) {
+    /** Creates the record of a fault that has already ended. */
+    Injection(String what) {
+      this(what, Duration.ZERO, () -> {});
+    }
+  }
+
+  static Fault fault(String name, String meaning, Injector injector) {
+    return new Fault(name, meaning, injector, "nothing", world -> true, false);
+  }
+
+  Fault needing(String what, Predicate<FaultContext> isMet) {
+    return new Fault(name, meaning, injector, what, isMet, isExclusive);
+  }
+
+  Fault exclusive() {
+    return new Fault(name, meaning, injector, requirement, isPossible, true);
+  }
+
+  /** Returns this fault as one that takes a member away, so that the others must form a majority. */
+  Fault costingMember() {
+    return exclusive().needing("at least three members", w -> w.cluster().spec().initial() >= 3);
+  }
 }

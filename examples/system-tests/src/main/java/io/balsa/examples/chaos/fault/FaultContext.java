@@ -1,5 +1,6 @@
 package io.balsa.examples.chaos.fault;
 
+import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.cluster.ChaosCluster;
 import io.balsa.examples.chaos.link.Links;
@@ -34,11 +35,13 @@ import java.util.stream.Collectors;
 public final class FaultContext {
   private static final Duration RESTORE_DEADLINE = Duration.ofSeconds(180);
   private static final Duration FAILPOINT_DEADLINE = Duration.ofSeconds(20);
+  private static final Duration PORT_DEADLINE = Duration.ofSeconds(60);
   private static final Duration CORRUPTED_DEADLINE = Duration.ofSeconds(20);
 
   private final ChaosCluster cluster;
   private final Map<MemberSpec, MemberCalls> calls;
   private final LongSupplier safeRevision;
+  private final Accounts accounts;
   private final Consumer<String> log;
 
   /** The original identity of each member with corrupted files. A member that repairs itself gets a new identity. */
@@ -57,10 +60,12 @@ public final class FaultContext {
       ChaosCluster cluster,
       Map<MemberSpec, MemberCalls> calls,
       LongSupplier safeRevision,
+      Accounts accounts,
       Consumer<String> log) {
     this.cluster = cluster;
     this.calls = calls;
     this.safeRevision = safeRevision;
+    this.accounts = accounts;
     this.log = log;
   }
 
@@ -78,6 +83,30 @@ public final class FaultContext {
       throw new IllegalArgumentException(member.name() + " isn't a member of this run");
     }
     return found;
+  }
+
+  Accounts accounts() {
+    return accounts;
+  }
+
+  Retries retries() {
+    return new Retries(this);
+  }
+
+  /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
+  boolean writes(MemberSpec member, byte[] value) {
+    try {
+      KvWire.writeToLog(calls(member), value);
+      return true;
+    } catch (StatusRuntimeException e) {
+      return false;
+    }
+  }
+
+  /** Waits until the member's client port is open. Returns earlier if the member exits. */
+  void awaitPort(MemberSpec member) {
+    var unused =
+        Await.holds(PORT_DEADLINE, () -> !cluster.isRunning(member) || calls(member).isConnected());
   }
 
   long safeRevision() {
@@ -156,6 +185,7 @@ public final class FaultContext {
 
   /** Records that the member's files are about to be corrupted. */
   void markCorrupted(MemberSpec member) {
+    cluster.permitExit(member);
     corrupted.putIfAbsent(member, identity(member));
   }
 
@@ -203,6 +233,7 @@ public final class FaultContext {
   void lose(MemberSpec member) {
     cluster.kill(member);
     wipe(member);
+    cluster.permitExit(member);
     cluster.launch(member);
   }
 

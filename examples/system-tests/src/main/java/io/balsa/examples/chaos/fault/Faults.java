@@ -15,7 +15,8 @@ public final class Faults {
               OperatorFaults.all(),
               ClockFaults.all(),
               FailpointFaults.all(),
-              MemberFaults.all())
+              MemberFaults.all(),
+              AuthFaults.all())
           .flatMap(List::stream)
           .toList();
 

@@ -1,10 +1,13 @@
 package io.balsa.examples.chaos.fault;
 
+import static io.balsa.examples.chaos.fault.Fault.fault;
+
+import io.balsa.examples.chaos.fault.Fault.Injection;
+import io.balsa.examples.chaos.fault.Fault.Injector;
 import io.balsa.examples.chaos.link.LinkConditions;
 import io.balsa.examples.process.MemberSpec;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** Network faults between members. Stateless. */
@@ -15,37 +18,31 @@ final class LinkFaults {
 
   static List<Fault> all() {
     return List.of(
-        new OnLinks("partition", "a network partition into two groups", LinkFaults::partition),
-        new OnLinks(
+        onLinks("partition", "a network partition into two groups", LinkFaults::partition),
+        onLinks(
             "isolate-leader",
             "the leader is disconnected from all other members",
             LinkFaults::isolate),
-        new OnLinks("one-way", "a member can only send, or only receive", LinkFaults::oneWay),
-        new OnLinks("bridge", "two groups connected only through one member", LinkFaults::bridge),
-        new OnLinks("ring", "each member reaches only its two neighbours", LinkFaults::ring),
-        new OnLinks("slow", "links with a delay of 50 to 1,500 ms", LinkFaults::slow),
-        new OnLinks("throttle", "links limited to 2 to 64 KB/s", LinkFaults::throttle),
-        new OnLinks("reset", "links whose connections are reset repeatedly", LinkFaults::reset),
-        new OnLinks("flip", "links that flip bits", LinkFaults::flip),
-        new OnLinks("flap", "a link that fails and recovers ten times a second", LinkFaults::flap));
+        onLinks("one-way", "a member can only send, or only receive", LinkFaults::oneWay),
+        onLinks("bridge", "two groups connected only through one member", LinkFaults::bridge),
+        onLinks("ring", "each member reaches only its two neighbours", LinkFaults::ring),
+        onLinks("slow", "links with a delay of 50 to 1,500 ms", LinkFaults::slow),
+        onLinks("throttle", "links limited to 2 to 64 KB/s", LinkFaults::throttle),
+        onLinks("reset", "links whose connections are reset repeatedly", LinkFaults::reset),
+        onLinks("flip", "links that flip bits", LinkFaults::flip),
+        onLinks("flap", "a link that fails and recovers ten times a second", LinkFaults::flap),
+        onLinks("stall", "proxies stop forwarding on their open connections", LinkFaults::stall));
   }
 
-  private record OnLinks(String name, String meaning, ProcessFaults.Injector how) implements Fault {
-    @Override
-    public Optional<String> missingRequirement(FaultContext world) {
-      return world.members().size() < 2 ? Optional.of("at least two members") : Optional.empty();
-    }
-
-    @Override
-    public Injection inject(FaultContext world, SplittableRandom random) {
-      return how.inject(world, random);
-    }
+  private static Fault onLinks(String name, String meaning, Injector injector) {
+    return fault(name, meaning, injector)
+        .needing("at least two members", world -> world.members().size() >= 2);
   }
 
-  private static Fault.Injection injection(
+  private static Injection injection(
       FaultContext world, SplittableRandom random, String description) {
     boolean lost = random.nextBoolean();
-    return new Fault.Injection(
+    return new Injection(
         description + (lost ? ", bytes in flight are lost" : ", bytes in flight are delayed"),
         FaultContext.between(random, 500, HOLD_MAX.toMillis()),
         () -> {
@@ -57,7 +54,7 @@ final class LinkFaults {
         });
   }
 
-  private static Fault.Injection partition(FaultContext world, SplittableRandom random) {
+  private static Injection partition(FaultContext world, SplittableRandom random) {
     List<String> names = FaultContext.shuffled(random, world.names());
     int size = random.nextInt(1, names.size());
     List<String> side = names.subList(0, size);
@@ -66,14 +63,14 @@ final class LinkFaults {
     return injection(world, random, side + " | " + other);
   }
 
-  private static Fault.Injection isolate(FaultContext world, SplittableRandom random) {
+  private static Injection isolate(FaultContext world, SplittableRandom random) {
     MemberSpec leader = world.leader().orElse(world.members().get(0));
     List<String> others = world.names().stream().filter(n -> !n.equals(leader.name())).toList();
     world.links().separate(List.of(leader.name()), others);
     return injection(world, random, leader.name());
   }
 
-  private static Fault.Injection oneWay(FaultContext world, SplittableRandom random) {
+  private static Injection oneWay(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     boolean receiveFails = random.nextBoolean();
     String description = world.text(victim) + (receiveFails ? " can't receive" : " can't send");
@@ -87,7 +84,7 @@ final class LinkFaults {
     return injection(world, random, description);
   }
 
-  private static Fault.Injection bridge(FaultContext world, SplittableRandom random) {
+  private static Injection bridge(FaultContext world, SplittableRandom random) {
     List<String> names = FaultContext.shuffled(random, world.names());
     List<String> others = names.subList(1, names.size());
     int half = Math.max(1, others.size() / 2);
@@ -97,7 +94,7 @@ final class LinkFaults {
     return injection(world, random, side + " | " + names.get(0) + " reaches both | " + other);
   }
 
-  private static Fault.Injection ring(FaultContext world, SplittableRandom random) {
+  private static Injection ring(FaultContext world, SplittableRandom random) {
     List<String> names = FaultContext.shuffled(random, world.names());
     int size = names.size();
     for (int i = 0; i < size; i++) {
@@ -111,17 +108,17 @@ final class LinkFaults {
     return injection(world, random, String.join("-", names));
   }
 
-  private static Fault.Injection slow(FaultContext world, SplittableRandom random) {
+  private static Injection slow(FaultContext world, SplittableRandom random) {
     Duration delay = FaultContext.between(random, 50, 1_500);
     return onLinksOf(world, random, LinkConditions.slow(delay), delay.toMillis() + " ms");
   }
 
-  private static Fault.Injection throttle(FaultContext world, SplittableRandom random) {
+  private static Injection throttle(FaultContext world, SplittableRandom random) {
     long bytes = 1_024L << random.nextInt(1, 7);
     return onLinksOf(world, random, LinkConditions.throttled(bytes), bytes + " B/s");
   }
 
-  private static Fault.Injection reset(FaultContext world, SplittableRandom random) {
+  private static Injection reset(FaultContext world, SplittableRandom random) {
     double chance = 0.01 + 0.2 * random.nextDouble();
     return onLinksOf(
         world,
@@ -130,7 +127,7 @@ final class LinkFaults {
         String.format("with probability %.2f", chance));
   }
 
-  private static Fault.Injection flip(FaultContext world, SplittableRandom random) {
+  private static Injection flip(FaultContext world, SplittableRandom random) {
     double chance = 0.01 + 0.1 * random.nextDouble();
     return onLinksOf(
         world,
@@ -140,7 +137,7 @@ final class LinkFaults {
   }
 
   /** Applies the conditions either to the links of one member or to all links. */
-  private static Fault.Injection onLinksOf(
+  private static Injection onLinksOf(
       FaultContext world, SplittableRandom random, LinkConditions weather, String how) {
     boolean everywhere = random.nextInt(3) == 0;
     MemberSpec victim = world.victim(random);
@@ -156,7 +153,16 @@ final class LinkFaults {
         world, random, (everywhere ? "all links" : "links of " + world.text(victim)) + ", " + how);
   }
 
-  private static Fault.Injection flap(FaultContext world, SplittableRandom random) {
+  /** The connections never recover, so the members must replace them. */
+  private static Injection stall(FaultContext world, SplittableRandom random) {
+    List<String> names =
+        random.nextBoolean() ? world.names() : List.of(world.victim(random).name());
+    world.links().stall(names);
+    return new Injection(
+        "connections of " + names, FaultContext.between(random, 1_000, 5_000), () -> {});
+  }
+
+  private static Injection flap(FaultContext world, SplittableRandom random) {
     List<String> names = FaultContext.shuffled(random, world.names());
     int times = random.nextInt(10, 40);
     for (int i = 0; i < times; i++) {
@@ -165,7 +171,6 @@ final class LinkFaults {
       world.links().healWithResets();
       world.pause(FaultContext.between(random, 20, 100));
     }
-    return new Fault.Injection(
-        names.get(0) + "-" + names.get(1) + ", " + times + " times", Duration.ZERO, () -> {});
+    return new Injection(names.get(0) + "-" + names.get(1) + ", " + times + " times");
   }
 }

@@ -1,7 +1,15 @@
 package io.balsa.examples.chaos.fault;
 
+import static io.balsa.examples.chaos.fault.Fault.fault;
+
+import io.balsa.examples.chaos.fault.Fault.Injection;
+import io.balsa.examples.chaos.fault.Fault.Injector;
+import io.balsa.examples.chaos.link.LinkConditions;
+import io.balsa.examples.process.Await;
+import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.MemberSpec;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -11,40 +19,57 @@ final class MemberFaults {
 
   static List<Fault> all() {
     return List.of(
-        new ReplacingFault(
-            "members", "members are added, promoted, removed and replaced", MemberFaults::change));
+        fault("members", "members are added, promoted, removed and replaced", MemberFaults::change)
+            .costingMember(),
+        fault(
+                "members-power",
+                "like members, directly followed by a power failure",
+                ProcessFaults.thenPowerFailure(MemberFaults::change))
+            .costingMember(),
+        fault(
+                "resize",
+                "the cluster shrinks to one member and grows again, with power failures",
+                MemberFaults::resize)
+            .exclusive(),
+        fault(
+                "slow-move",
+                "members are replaced by others that receive their data slowly",
+                MemberFaults::slowMove)
+            .exclusive());
   }
 
   /** Replaces a running or dead member, adds one (perhaps first as a learner), or removes one. */
-  private static Fault.Injection change(FaultContext world, SplittableRandom random) {
-    List<MemberSpec> spares = world.cluster().spares();
-    if (!spares.isEmpty() && random.nextBoolean()) {
-      return grow(world, random, FaultContext.any(random, spares));
+  private static Injection change(FaultContext world, SplittableRandom random) {
+    if (!world.cluster().spares().isEmpty() && random.nextBoolean()) {
+      return grow(world, random);
     }
     boolean mayShrink = world.members().size() > world.cluster().spec().initial();
     return mayShrink && random.nextBoolean() ? shrink(world, random) : replace(world, random);
   }
 
-  private static Fault.Injection grow(
-      FaultContext world, SplittableRandom random, MemberSpec member) {
+  private static Injection grow(FaultContext world, SplittableRandom random) {
+    MemberSpec member = FaultContext.any(random, world.cluster().spares());
     boolean learner = random.nextBoolean();
     world.membership().add(member, learner);
     world.cluster().join(member);
     if (learner) {
       world.membership().promote(member);
     }
-    return injection("added " + member.name() + (learner ? ", first as a learner" : ""));
+    if (random.nextInt(3) > 0) {
+      var unused = world.awaitRecovery(member, Duration.ofSeconds(60));
+    }
+    return new Injection("added " + member.name() + (learner ? ", first as a learner" : ""));
   }
 
-  private static Fault.Injection shrink(FaultContext world, SplittableRandom random) {
+  private static Injection shrink(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.replaceable(random);
     String name = world.text(victim);
     world.membership().remove(victim);
     world.forget(victim);
-    return injection("removed " + name);
+    return new Injection("removed " + name);
   }
 
-  private static Fault.Injection replace(FaultContext world, SplittableRandom random) {
+  private static Injection replace(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.replaceable(random);
     String name = world.text(victim);
     boolean dead = random.nextBoolean();
@@ -52,10 +77,67 @@ final class MemberFaults {
       world.cluster().kill(victim);
     }
     world.replace(victim);
-    return injection("replaced " + name + (dead ? ", which was dead" : ""));
+    return new Injection("replaced " + name + (dead ? ", which was dead" : ""));
   }
 
-  private static Fault.Injection injection(String description) {
-    return new Fault.Injection(description, Duration.ZERO, () -> {});
+  /** Shrinks the cluster to one member and grows it again. A cluster of one member grows first. */
+  private static Injection resize(FaultContext world, SplittableRandom random) {
+    int initial = world.cluster().spec().initial();
+    for (int size : List.of(initial == 1 ? 3 : 1, initial)) {
+      while (world.members().size() != size) {
+        Injector step = world.members().size() > size ? MemberFaults::shrink : MemberFaults::grow;
+        Injection done =
+            (random.nextInt(3) > 0 ? ProcessFaults.thenPowerFailure(step) : step)
+                .inject(world, random);
+        world.log("resize: " + done.what());
+        done.heal().run();
+        world.restore();
+      }
+    }
+    return new Injection("the members are now " + world.names());
+  }
+
+  /** Adds a member behind slow links and removes an old one, up to twice, without waiting for the transfers. */
+  private static Injection slowMove(FaultContext world, SplittableRandom random) {
+    List<MemberSpec> old = new ArrayList<>(FaultContext.shuffled(random, world.members()));
+    MemberSpec first = world.replaceable(random);
+    old.remove(first);
+    old.add(0, first);
+    LinkConditions slow = LinkConditions.throttled(1_024L << random.nextInt(1, 5));
+    for (MemberSpec leaving : old.subList(0, Math.min(2, old.size()))) {
+      if (world.cluster().spares().isEmpty()) {
+        break;
+      }
+      MemberSpec joining = FaultContext.any(random, world.cluster().spares());
+      world.names().forEach(name -> world.links().set(name, joining.name(), slow));
+      world.membership().add(joining, false);
+      world.cluster().join(joining);
+      world.awaitPort(joining); // At its first start, it compares its flags with the member list.
+      world.membership().remove(leaving);
+      world.forget(leaving);
+      world.log("slow-move: added " + joining.name() + ", removed " + leaving.name());
+    }
+    requireMajorityForWrites(world);
+    return new Injection("the members are now " + world.names());
+  }
+
+  /** Fails if a write is acknowledged while a majority of the members, the newest ones, is paused. */
+  private static void requireMajorityForWrites(FaultContext world) {
+    List<MemberSpec> members = world.members();
+    List<MemberSpec> minority = members.subList(0, (members.size() - 1) / 2);
+    List<MemberSpec> majority = members.subList(minority.size(), members.size());
+    majority.forEach(member -> world.cluster().process(member).pause());
+    world.pause(Duration.ofSeconds(1)); // Signals take effect asynchronously.
+    boolean written =
+        Await.holds(
+            Duration.ofSeconds(3),
+            () -> minority.stream().anyMatch(member -> world.writes(member, new byte[0])));
+    majority.forEach(member -> world.cluster().process(member).resume());
+    if (written) {
+      throw new ExampleException(
+          "a write was acknowledged while a majority of the voters "
+              + world.names()
+              + " was paused");
+    }
   }
 }

@@ -1,8 +1,7 @@
 package io.balsa.examples.chaos.fault;
 
+import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.ClusterGrpc.ClusterBlockingStub;
 import io.balsa.kv.proto.Member;
@@ -10,19 +9,20 @@ import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.MemberListRequest;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberRemoveRequest;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Changes the membership through etcd's API. Tries all members in turn until the member list shows the change, because
  * a failed call may have taken effect. Called by the nemesis thread.
  */
 final class Membership {
-  private static final Duration TIMEOUT = Duration.ofSeconds(90);
+  /** The time after which slow links are healed, because a change may have to wait until a member has caught up. */
+  private static final Duration PATIENCE = Duration.ofSeconds(15);
 
   private final FaultContext world;
 
@@ -31,6 +31,7 @@ final class Membership {
   }
 
   void remove(MemberSpec member) {
+    world.cluster().permitExit(member);
     change(
         "remove " + member.name(),
         member,
@@ -83,51 +84,51 @@ final class Membership {
 
   private void change(
       String what, MemberSpec member, Predicate<Optional<Member>> done, Attempt attempt) {
-    String[] lastError = {"no member responded"};
-    Consumer<StatusRuntimeException> onError = e -> lastError[0] = String.valueOf(e.getStatus());
-    boolean changed =
-        Await.holds(
-            TIMEOUT, () -> tryChange(member, done, attempt, onError) || world.cluster().isClosed());
-    if (!changed) {
-      throw new ExampleException(
-          "failed to " + what + " within " + TIMEOUT.toSeconds() + " s: " + lastError[0]);
-    }
-  }
-
-  private boolean tryChange(
-      MemberSpec member,
-      Predicate<Optional<Member>> done,
-      Attempt attempt,
-      Consumer<StatusRuntimeException> onError) {
-    List<MemberSpec> others =
-        world.members().stream().filter(other -> !other.equals(member)).toList();
-    // A failpoint can crash a member at any time, but a membership change needs a majority.
-    others.forEach(other -> world.cluster().launch(other, ChaosCluster.Start.PLAIN));
-    for (MemberSpec other : others) {
-      try {
-        world.calls(other).reconnect();
-        Optional<Member> found = find(other, member);
-        if (done.test(found)) {
-          return true;
-        }
-        attempt.by(world.calls(other).cluster(), found);
-        return done.test(find(other, member));
-      } catch (StatusRuntimeException e) {
-        onError.accept(e);
-      }
-    }
-    return false;
-  }
-
-  private Optional<Member> find(MemberSpec through, MemberSpec member) {
     String url = world.cluster().spec().peerUrl(member);
-    return world
-        .calls(through)
-        .cluster()
-        .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
-        .getMembersList()
-        .stream()
-        .filter(entry -> entry.getPeerURLsList().contains(url))
-        .findFirst();
+    long start = System.nanoTime();
+    world
+        .retries()
+        .onAny(
+            what,
+            through -> {
+              if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                world.links().heal();
+              }
+              // A failpoint can crash a member at any time, but a membership change needs a
+              // majority.
+              world.members().stream()
+                  .filter(other -> !other.equals(member))
+                  .forEach(other -> world.cluster().launch(other, ChaosCluster.Start.PLAIN));
+              Optional<Member> found = find(through, url);
+              if (done.test(found)) {
+                return true;
+              }
+              attempt.by(through.cluster(), found);
+              return done.test(find(through, url));
+            });
+  }
+
+  /** Waits until each member lists exactly the current members, all as voters. */
+  void requireSameLists() {
+    Set<String> expected =
+        world.members().stream().map(world.cluster().spec()::peerUrl).collect(Collectors.toSet());
+    world
+        .retries()
+        .onEach(
+            "get the member list " + expected,
+            through ->
+                list(through).stream()
+                    .map(entry -> entry.getIsLearner() ? "a learner" : entry.getPeerURLs(0))
+                    .collect(Collectors.toSet())
+                    .equals(expected));
+  }
+
+  private static Optional<Member> find(MemberCalls through, String peerUrl) {
+    return list(through).stream().filter(m -> m.getPeerURLsList().contains(peerUrl)).findFirst();
+  }
+
+  private static List<Member> list(MemberCalls through) {
+    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
+    return through.cluster().memberList(request).getMembersList();
   }
 }

@@ -23,7 +23,7 @@ public final class Mounts implements AutoCloseable {
   /** Mounts a file system for the last initial member if a fault needs it. Must run before the member starts. */
   public static Mounts mount(ChaosSpec spec, List<Fault> faults) {
     Mounts mounts = new Mounts();
-    if (faults.stream().noneMatch(DiskFaults.FullDisk.class::isInstance)) {
+    if (!faults.contains(DiskFaults.FULL_DISK)) {
       return mounts;
     }
     mounts.exitHook.register();

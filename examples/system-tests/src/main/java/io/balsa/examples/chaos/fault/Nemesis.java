@@ -1,8 +1,7 @@
 package io.balsa.examples.chaos.fault;
 
+import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.history.Recorder;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -14,7 +13,6 @@ import java.util.TreeMap;
 
 /** Injects faults, one or two at a time, and heals them. Injects each kind once before repeating any. */
 public final class Nemesis {
-  private static final Duration PROGRESS_DEADLINE = Duration.ofSeconds(60);
   private static final int PAIR_ODDS = 5;
 
   /** The name of the phase without an active fault. This phase includes the recovery from the previous fault. */
@@ -77,7 +75,7 @@ public final class Nemesis {
 
   private Active inject(Fault fault) {
     recorder.phase(fault.name());
-    Fault.Injection strike = fault.inject(world, random.split());
+    Fault.Injection strike = fault.injector().inject(world, random.split());
     counts.merge(fault.name(), 1, Integer::sum);
     world.log(fault.name() + ": " + strike.what());
     return new Active(fault, strike);
@@ -90,20 +88,21 @@ public final class Nemesis {
         queue.addAll(FaultContext.shuffled(random, kinds));
       }
       Fault next = queue.removeFirst();
-      if (next.missingRequirement(world).isEmpty()) {
+      if (next.isPossible().test(world)) {
         return next;
       }
     }
   }
 
   private void awaitProgress() {
-    long healed = recorder.nanos();
-    boolean succeeded =
-        Await.holds(
-            PROGRESS_DEADLINE, () -> recorder.lastOkNanos() > healed || world.cluster().isClosed());
-    if (!succeeded) {
-      throw new ExampleException(
-          "no operation succeeded within " + PROGRESS_DEADLINE + " after all faults were healed");
-    }
+    world.membership().requireSameLists();
+    world
+        .retries()
+        .onEach(
+            "write after all faults were healed",
+            member -> {
+              KvWire.writeToLog(member, new byte[0]);
+              return true;
+            });
   }
 }

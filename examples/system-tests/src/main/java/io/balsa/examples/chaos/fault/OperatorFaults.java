@@ -1,7 +1,8 @@
 package io.balsa.examples.chaos.fault;
 
-import static io.balsa.examples.chaos.fault.ProcessFaults.fault;
+import static io.balsa.examples.chaos.fault.Fault.fault;
 
+import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.AlarmMember;
 import io.balsa.kv.proto.AlarmRequest;
@@ -32,7 +33,7 @@ final class OperatorFaults {
         fault("nospace", "a NOSPACE alarm blocks writes", OperatorFaults::nospace));
   }
 
-  private static Fault.Injection transfer(FaultContext world, SplittableRandom random) {
+  private static Injection transfer(FaultContext world, SplittableRandom random) {
     int moves = random.nextInt(10, 60);
     int done = 0;
     for (int i = 0; i < moves; i++) {
@@ -42,8 +43,7 @@ final class OperatorFaults {
       }
       world.pause(FaultContext.between(random, 10, 100));
     }
-    return new Fault.Injection(
-        done + " of " + moves + " transfers completed", Duration.ZERO, () -> {});
+    return new Injection(done + " of " + moves + " transfers completed");
   }
 
   private static boolean move(FaultContext world, MemberSpec leader, MemberSpec target) {
@@ -57,7 +57,7 @@ final class OperatorFaults {
     }
   }
 
-  private static Fault.Injection compact(FaultContext world, SplittableRandom random) {
+  private static Injection compact(FaultContext world, SplittableRandom random) {
     long revision = world.safeRevision();
     String compacted = "compacted up to " + revision;
     try {
@@ -83,11 +83,10 @@ final class OperatorFaults {
         world.log(member.name() + ": defragmentation failed: " + e.getStatus());
       }
     }
-    return new Fault.Injection(
-        compacted + ", " + defragmented + " defragmented", Duration.ZERO, () -> {});
+    return new Injection(compacted + ", " + defragmented + " defragmented");
   }
 
-  private static Fault.Injection nospace(FaultContext world, SplittableRandom random) {
+  private static Injection nospace(FaultContext world, SplittableRandom random) {
     MemberSpec member = FaultContext.any(random, world.members());
     long id = world.status(member).map(status -> status.getHeader().getMemberId()).orElse(0L);
     String at = "at " + member.name();
@@ -97,7 +96,7 @@ final class OperatorFaults {
     } catch (StatusRuntimeException e) {
       at = at + ", outcome unknown: " + e.getStatus().getCode();
     }
-    return new Fault.Injection(
+    return new Injection(
         at,
         FaultContext.between(random, 500, 3_000),
         () -> world.awaitAlarmsCleared(Duration.ZERO));

@@ -1,13 +1,22 @@
 package io.balsa.examples.chaos.fault;
 
+import static io.balsa.examples.chaos.fault.Fault.fault;
+
+import io.balsa.examples.chaos.fault.Fault.Injection;
+import io.balsa.examples.chaos.fault.Fault.Injector;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.MemberSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Process faults: members crash, stall or are stopped. Stateless. */
 final class ProcessFaults {
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
+  private static final Duration BACKLOG_DEADLINE = Duration.ofSeconds(45);
+  private static final int BACKLOG_WRITES = 400;
+  private static final int BACKLOG_WRITE_BYTES = 200_000;
 
   private ProcessFaults() {}
 
@@ -19,43 +28,75 @@ final class ProcessFaults {
         fault("pause", "SIGSTOP of one or two members for 0.1 to 30 s", ProcessFaults::pause),
         fault("strobe", "SIGSTOP and SIGCONT every few milliseconds", ProcessFaults::strobe),
         fault("stop", "SIGTERM of one member", ProcessFaults::stop),
-        fault("rolling", "a rolling restart of all members with SIGTERM", ProcessFaults::rolling));
+        fault("rolling", "a rolling restart of all members with SIGTERM", ProcessFaults::rolling),
+        fault(
+            "power", "kill -9 of all members, which then start in any order", ProcessFaults::power),
+        fault("backlog", "80 MB are written while one member is down", ProcessFaults::backlog)
+            .costingMember());
   }
 
-  /** Injects a fault. */
-  @FunctionalInterface
-  interface Injector {
-    Fault.Injection inject(FaultContext world, SplittableRandom random);
-  }
-
-  private record Simple(String name, String meaning, Injector injector) implements Fault {
-    @Override
-    public Injection inject(FaultContext world, SplittableRandom random) {
-      return injector.inject(world, random);
-    }
-  }
-
-  static Fault fault(String name, String meaning, Injector injector) {
-    return new Simple(name, meaning, injector);
-  }
-
-  private static Fault.Injection kill(FaultContext world, SplittableRandom random) {
+  private static Injection kill(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     String description = world.text(victim);
     world.cluster().kill(victim);
-    return new Fault.Injection(
+    return new Injection(
         description, FaultContext.between(random, 0, 8_000), () -> world.cluster().launch(victim));
   }
 
-  private static Fault.Injection killAll(FaultContext world, SplittableRandom random) {
+  private static Injection killAll(FaultContext world, SplittableRandom random) {
     List<MemberSpec> all = world.members();
     all.forEach(member -> world.cluster().process(member).kill());
     all.forEach(world.cluster()::kill);
-    return new Fault.Injection(
+    return new Injection(
         "all", FaultContext.between(random, 0, 2_000), () -> all.forEach(world.cluster()::launch));
   }
 
-  private static Fault.Injection crashLoop(FaultContext world, SplittableRandom random) {
+  private static Injection power(FaultContext world, SplittableRandom random) {
+    var unused = killAll(world, random);
+    List<MemberSpec> order = FaultContext.shuffled(random, world.members());
+    return new Injection(
+        "power failure, then starting " + order.stream().map(MemberSpec::name).toList(),
+        Duration.ZERO,
+        () -> {
+          for (MemberSpec member : order) {
+            world.cluster().launch(member);
+            if (random.nextInt(3) > 0) {
+              world.awaitPort(member);
+              world.pause(FaultContext.between(random, 0, 3_000));
+            }
+          }
+        });
+  }
+
+  /** Returns an injector that makes a change, and kills all members at most half a second later. */
+  static Injector thenPowerFailure(Injector change) {
+    return (world, random) -> {
+      String what = change.inject(world, random).what();
+      world.pause(FaultContext.between(random, 0, 500));
+      Injection power = power(world, random);
+      return new Injection(what + "; " + power.what(), power.hold(), power.heal());
+    };
+  }
+
+  /** Writes more than a member's heap can hold, while the leader can't replicate it to one member. */
+  private static Injection backlog(FaultContext world, SplittableRandom random) {
+    MemberSpec victim = world.victim(random);
+    String description = world.text(victim);
+    world.cluster().kill(victim);
+    List<MemberSpec> others = world.members().stream().filter(m -> !m.equals(victim)).toList();
+    byte[] value = new byte[BACKLOG_WRITE_BYTES];
+    random.nextBytes(value);
+    AtomicInteger written = new AtomicInteger();
+    var unused =
+        Await.holds(
+            BACKLOG_DEADLINE,
+            () ->
+                world.writes(FaultContext.any(random, others), value)
+                    && written.incrementAndGet() == BACKLOG_WRITES);
+    return new Injection(description + " misses " + written + " large writes");
+  }
+
+  private static Injection crashLoop(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     String description = world.text(victim);
     int times = random.nextInt(2, 5);
@@ -65,11 +106,11 @@ final class ProcessFaults {
       world.pause(FaultContext.between(random, 200, 2_500));
     }
     world.cluster().kill(victim);
-    return new Fault.Injection(
+    return new Injection(
         description + ", " + times + " times", Duration.ZERO, () -> world.cluster().launch(victim));
   }
 
-  private static Fault.Injection pause(FaultContext world, SplittableRandom random) {
+  private static Injection pause(FaultContext world, SplittableRandom random) {
     int count = Math.min(random.nextInt(4) == 0 ? 2 : 1, world.members().size());
     List<MemberSpec> victims =
         count == 1
@@ -78,7 +119,7 @@ final class ProcessFaults {
     List<String> names = victims.stream().map(world::text).toList();
     victims.forEach(victim -> world.cluster().process(victim).pause());
     long millis = pauseMillis(random, count, world.members().size());
-    return new Fault.Injection(
+    return new Injection(
         String.join(" and ", names) + " for " + millis + " ms",
         Duration.ofMillis(millis),
         () -> victims.forEach(victim -> world.cluster().process(victim).resume()));
@@ -93,7 +134,7 @@ final class ProcessFaults {
     return Math.round(100 * Math.pow(majorityLeft ? 300 : 50, random.nextDouble()));
   }
 
-  private static Fault.Injection strobe(FaultContext world, SplittableRandom random) {
+  private static Injection strobe(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     String description = world.text(victim);
     int times = random.nextInt(20, 60);
@@ -103,20 +144,20 @@ final class ProcessFaults {
       world.cluster().process(victim).resume();
       world.pause(FaultContext.between(random, 10, 60));
     }
-    return new Fault.Injection(description + ", " + times + " times", Duration.ZERO, () -> {});
+    return new Injection(description + ", " + times + " times");
   }
 
-  private static Fault.Injection stop(FaultContext world, SplittableRandom random) {
+  private static Injection stop(FaultContext world, SplittableRandom random) {
     MemberSpec victim = world.victim(random);
     String description = world.text(victim);
     int code = world.cluster().stop(victim);
-    return new Fault.Injection(
+    return new Injection(
         description + ", exit code " + code,
         FaultContext.between(random, 0, 5_000),
         () -> world.cluster().launch(victim));
   }
 
-  private static Fault.Injection rolling(FaultContext world, SplittableRandom random) {
+  private static Injection rolling(FaultContext world, SplittableRandom random) {
     List<MemberSpec> order = FaultContext.shuffled(random, world.members());
     for (MemberSpec member : order) {
       world.cluster().stop(member);
@@ -124,6 +165,6 @@ final class ProcessFaults {
       // A failpoint or a cut link can prevent the recovery.
       var unused = world.awaitRecovery(member, RECOVERY_DEADLINE);
     }
-    return new Fault.Injection("all, one after the other", Duration.ZERO, () -> {});
+    return new Injection("all, one after the other");
   }
 }

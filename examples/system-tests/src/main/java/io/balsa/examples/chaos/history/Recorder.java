@@ -92,11 +92,6 @@ public final class Recorder {
     return System.nanoTime() - startNanos;
   }
 
-  /** Returns the time of the last success, comparable to {@link #nanos}. */
-  public synchronized long lastOkNanos() {
-    return lastOkNanos - startNanos;
-  }
-
   public synchronized List<Operation> operations() {
     return List.copyOf(operations);
   }

@@ -49,6 +49,10 @@ final class LinkProxy implements AutoCloseable {
     connections.forEach(ProxiedConnection::reset);
   }
 
+  void stallAll() {
+    connections.forEach(ProxiedConnection::stall);
+  }
+
   @Override
   public void close() throws IOException {
     closed = true;

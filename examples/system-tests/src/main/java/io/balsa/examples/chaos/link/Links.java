@@ -74,6 +74,16 @@ public final class Links implements AutoCloseable {
     }
   }
 
+  /** Makes the open connections from and to these members discard all bytes from now on. New connections work. */
+  public synchronized void stall(Collection<String> members) {
+    proxies.forEach(
+        (direction, linkProxies) -> {
+          if (members.contains(direction.from()) || members.contains(direction.to())) {
+            linkProxies.forEach(LinkProxy::stallAll);
+          }
+        });
+  }
+
   /** Restores all links. Bytes that were delayed by a link are now delivered. */
   public synchronized void heal() {
     wires.values().forEach(wire -> wire.set(LinkConditions.NORMAL));

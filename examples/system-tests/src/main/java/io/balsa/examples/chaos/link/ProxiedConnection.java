@@ -20,6 +20,7 @@ final class ProxiedConnection {
   private final DirectedLink toClient;
   private final Runnable onEnd;
   private volatile boolean reset;
+  private volatile boolean stalled;
 
   /** @param onEnd called once both directions have ended */
   ProxiedConnection(Socket client, DirectedLink toServer, DirectedLink toClient, Runnable onEnd) {
@@ -48,6 +49,11 @@ final class ProxiedConnection {
     onEnd.run();
   }
 
+  /** Stops forwarding bytes and the end of the stream. Both sockets stay open. */
+  void stall() {
+    stalled = true;
+  }
+
   private void start(String name, Socket from, Socket to, DirectedLink wire) {
     Thread thread = new Thread(() -> copy(from, to, wire), name);
     thread.setDaemon(true);
@@ -68,7 +74,12 @@ final class ProxiedConnection {
           case CORRUPTED -> flipOneBit(buffer, bytes);
           case DELIVERED -> {}
         }
-        out.write(buffer, 0, bytes);
+        if (!stalled) {
+          out.write(buffer, 0, bytes);
+        }
+      }
+      if (stalled) {
+        return;
       }
       wire.awaitUncut(); // A cut link must also delay the end of the stream.
       to.shutdownOutput();
@@ -76,7 +87,7 @@ final class ProxiedConnection {
         reset();
       }
     } catch (IOException e) {
-      if (!reset) {
+      if (!reset && !stalled) {
         resetWhenUncut(wire);
       }
     } catch (InterruptedException e) {

@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +133,19 @@ final class LinksTest {
       assertSilent(peer);
       links.heal();
       assertThat(peer.getInputStream().readNBytes(bytes)).hasSize(bytes);
+    }
+  }
+
+  @Test
+  void stalledConnectionStaysOpenAndSilentWhileNewOnesWork() throws IOException {
+    try (Socket client = dial();
+        Socket peer = server.accept()) {
+      links.stall(List.of("b"));
+      client.getOutputStream().write(1);
+      client.shutdownOutput();
+      links.heal();
+      assertSilent(peer);
+      normalLinkCarriesBytesBothWays();
     }
   }
 

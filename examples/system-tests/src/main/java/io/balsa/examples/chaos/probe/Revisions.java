@@ -1,0 +1,40 @@
+package io.balsa.examples.chaos.probe;
+
+import io.balsa.examples.chaos.checker.Findings;
+import io.balsa.examples.process.MemberSpec;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The highest revision that each member has returned. No later request to this member may be answered from a lower one, also after
+ * a restart or a replacement. Thread-safe.
+ */
+public final class Revisions {
+  private final Map<MemberSpec, Long> highest = new ConcurrentHashMap<>();
+  private final Findings findings;
+
+  public Revisions(Findings findings) {
+    this.findings = findings;
+  }
+
+  /** Returns the revision that the member is known to have reached. */
+  long of(MemberSpec member) {
+    return highest.getOrDefault(member, 0L);
+  }
+
+  /** Records that the member is outside the cluster. If it joins, it must first catch up with the others. */
+  void requireCatchUp(MemberSpec member) {
+    highest.values().forEach(revision -> highest.merge(member, revision, Math::max));
+  }
+
+  /** @param known the result of {@link #of} before the request was sent */
+  void check(MemberSpec member, String call, long known, long revision) {
+    findings.checked();
+    highest.merge(member, revision, Math::max);
+    if (revision < known) {
+      findings.violated(
+          "%s answered %s from revision %d after it had to have revision %d"
+              .formatted(member.name(), call, revision, known));
+    }
+  }
+}

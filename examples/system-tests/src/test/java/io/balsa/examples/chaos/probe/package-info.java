@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.examples.chaos.probe;
+
+import org.jspecify.annotations.NullMarked;
