@@ -6,17 +6,20 @@ import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,14 +41,14 @@ final class Connection {
   private static final int WAITING_CALLS_MAX = 10_000;
 
   /** Runs each task after a pause. */
-  private static final Executor RETRY =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+  static final Executor RETRY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   private final RaftNode<SessionResult<Bytes>> node;
   private final ObjectsMachine machine;
   private final SessionLimits limits;
   private final Consumer<NodeStatus> listener = this::onStatus;
   private final AtomicInteger waitingCalls = new AtomicInteger();
+  private final List<Runnable> sessionListeners = new CopyOnWriteArrayList<>();
 
   /** The sessions of other processes for which a command that closes them is in flight. */
   private final Set<Long> closing = ConcurrentHashMap.newKeySet();
@@ -63,6 +66,8 @@ final class Connection {
   void open() {
     openSession();
     node.addListener(listener);
+    var unused =
+        node.stopped().whenComplete((done, failure) -> sessionListeners.forEach(Runnable::run));
   }
 
   RaftNode<SessionResult<Bytes>> node() {
@@ -71,6 +76,22 @@ final class Connection {
 
   synchronized CompletableFuture<RaftSession<Bytes>> session() {
     return session;
+  }
+
+  /** Returns the id of the newest session; 0 while it is opening, or if this process can no longer follow its state. */
+  synchronized long sessionId() {
+    boolean isFollowing =
+        !isClosed
+            && !node.stopped().isDone()
+            && node.status().participation() != Participation.REMOVED;
+    return isFollowing && session.isDone() && !session.isCompletedExceptionally()
+        ? session.getNow(null).id()
+        : 0;
+  }
+
+  /** Registers a listener that runs when {@link #sessionId} may have changed without a change of the replicated state. */
+  void addSessionListener(Runnable sessionListener) {
+    sessionListeners.add(sessionListener);
   }
 
   /**
@@ -208,6 +229,7 @@ final class Connection {
    * the sessions of removed members.
    */
   private void onStatus(NodeStatus status) {
+    sessionListeners.forEach(Runnable::run);
     if (!status.isLeader()) {
       return;
     }
@@ -254,12 +276,9 @@ final class Connection {
             && rejected.reason() != RejectReason.NOT_A_MEMBER);
   }
 
-  /** Ends the current session, as if this process had crashed, and opens a new one. */
-  void endSession() {
-    var unused =
-        session()
-            .thenAccept(
-                open -> close(open.id(), "this node, because the result of a call was lost"));
+  /** Ends a session of this process, as if the process had crashed. If it is the current one, a new one is opened. */
+  void endSession(long id) {
+    close(id, "this node, because the result of a call was lost");
   }
 
   private static SortedSet<String> members(NodeStatus status) {
@@ -288,6 +307,7 @@ final class Connection {
       isClosed = true;
       last = session;
     }
+    sessionListeners.forEach(Runnable::run); // Before the group can give the locks to others.
     last.completeExceptionally(new SessionException(SessionException.Reason.CLOSED, false));
     return last;
   }

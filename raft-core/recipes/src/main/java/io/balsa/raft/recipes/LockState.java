@@ -10,16 +10,15 @@ final class LockState implements LockOperations, Savable<LockState.Saved>, Sessi
   private long lastToken;
 
   /** The place of a process in the queue. The first ticket holds the lock. Tokens increase with each ticket. */
-  record Ticket(long token, long session) {}
+  record Ticket(long token, long session, long request) {}
 
   record Saved(long lastToken, List<Ticket> queue) {}
 
   @Override
-  public long enqueue(Caller caller) {
+  public void enqueue(Caller caller, long request) {
     List<Ticket> longer = new ArrayList<>(queue);
-    longer.add(new Ticket(++lastToken, caller.session()));
+    longer.add(new Ticket(++lastToken, caller.session(), request));
     queue = List.copyOf(longer);
-    return lastToken;
   }
 
   @Override

@@ -1,11 +1,14 @@
 package io.balsa.raft.recipes;
 
 import io.balsa.raft.recipes.LockState.Ticket;
+import io.balsa.raft.session.SessionException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A fair lock that one process of the group can hold at a time; see {@link ReplicatedObjects#addLock}. Thread-safe; no
@@ -22,55 +25,79 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * such a process, pass them the {@link Hold#token} and let them reject lower tokens than the highest one so far.
  */
 public final class ReplicatedLock {
+  /*
+   * The replicated queue is the only source of truth; the results of commands can be lost. After
+   * each change, `update` compares the queue with the holds of this process. It ends the holds
+   * without a ticket, and releases the tickets of this process without a hold. A failed, cancelled
+   * or closed hold therefore only has to remove itself, even if its ticket appears later.
+   */
   private final ReplicatedObject<LockOperations> lock;
   private final LockState state;
+  private final AtomicLong lastRequest = new AtomicLong();
 
-  /** The tickets of this process, waiting or holding the lock. */
-  private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
+  /** The holds of this process by their request, from before their ticket is proposed. */
+  private final Map<Long, Hold> holds = new ConcurrentHashMap<>();
+
+  /** The tokens of the tickets whose release is in flight or waits for a retry. */
+  private final Set<Long> releasing = ConcurrentHashMap.newKeySet();
 
   /** Whether this process has ever used the lock, so that it must follow the queue. */
   private final AtomicBoolean isInUse = new AtomicBoolean();
 
   /** The possession of the lock. Thread-safe. */
   public final class Hold implements AutoCloseable {
-    private final long token;
+    private final long request = lastRequest.incrementAndGet();
     private final CompletableFuture<Hold> acquired = new CompletableFuture<>();
     private final CompletableFuture<Void> lost = new CompletableFuture<>();
 
-    private Hold(long token) {
-      this.token = token;
-    }
+    /** Whether this node has applied the command that adds the ticket. */
+    private volatile boolean isEnqueued;
+
+    private volatile long token;
+
+    private Hold() {}
 
     /** Returns the fencing token, which is higher than that of every earlier holder. */
     public long token() {
       return token;
     }
 
-    /** Returns a future that completes when this node learns that the lock was lost because the session has expired. */
+    /**
+     * Returns a future that completes when the lock is lost before {@link #close}: this node has learned that its session
+     * has ended or that it was removed from the group, or the node or its objects are stopping.
+     */
     public CompletableFuture<Void> lost() {
       return lost.copy();
     }
 
-    /** Releases the lock without waiting for the result. Idempotent. */
+    /** Releases the lock without waiting for the result. The release is repeated until it succeeds. Idempotent. */
     @Override
     public void close() {
-      if (holds.remove(this)) {
-        var unused = lock.runAsync(on -> on.release(token), TimeLimit.NONE);
+      if (holds.remove(request) != null) {
+        releaseUnowned();
       }
     }
 
-    /**
-     * Compares the hold with the current queue. An older queue could lack the ticket, and the lock would seem to be lost.
-     */
+    /** Reads the session and the queue after {@link #isEnqueued}, because older ones could lack the ticket. */
     private void update() {
+      if (!isEnqueued) {
+        return;
+      }
+      long session = lock.connection().sessionId();
       List<Ticket> queue = state.queue();
-      if (queue.stream().noneMatch(ticket -> ticket.token() == token)) {
-        if (holds.remove(this)) {
-          acquired.completeExceptionally(new IllegalStateException("the session has expired"));
-          lost.complete(null);
+      for (Ticket ticket : queue) {
+        if (ticket.session() == session && ticket.request() == request) {
+          token = ticket.token();
+          if (ticket.equals(queue.get(0))) {
+            acquired.complete(this);
+          }
+          return;
         }
-      } else if (queue.get(0).token() == token) {
-        acquired.complete(this);
+      }
+      if (holds.remove(request) != null) {
+        acquired.completeExceptionally(
+            new IllegalStateException("the session has ended while waiting for the lock"));
+        lost.complete(null);
       }
     }
   }
@@ -82,49 +109,63 @@ public final class ReplicatedLock {
 
   /**
    * Waits for the lock, in the order of the calls and without a time limit. To give up, cancel the future. The future
-   * fails like those of {@link ReplicatedObject}, or with an {@link IllegalStateException} if the session expires while
-   * waiting.
+   * fails like those of {@link ReplicatedObject}, or with an {@link IllegalStateException} if the session ends while
+   * waiting. A call that has failed or was cancelled doesn't keep the lock or its place in the queue.
    */
   public CompletableFuture<Hold> acquire() {
+    Connection connection = lock.connection();
     if (isInUse.compareAndSet(false, true)) {
-      lock.addListener(this::onChange);
+      lock.addListener(this::update);
+      connection.addSessionListener(this::update);
     }
-    CompletableFuture<Hold> result = new CompletableFuture<>();
-    var unused =
-        lock.async(on -> on.enqueue(Caller.SELF), TimeLimit.NONE)
-            .whenComplete(
-                (token, failure) -> {
-                  if (failure != null) {
-                    result.completeExceptionally(failure);
-                  } else {
-                    await(new Hold(token), result);
-                  }
-                });
-    return result;
-  }
-
-  private void await(Hold hold, CompletableFuture<Hold> result) {
-    holds.add(hold);
+    Hold hold = new Hold();
+    holds.put(hold.request, hold);
     var unused =
         hold.acquired.whenComplete(
             (acquired, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else if (!result.complete(hold)) {
-                hold.close(); // the caller has given up
-              }
-            });
-    var unusedOutcome =
-        result.whenComplete(
-            (acquired, failure) -> {
-              if (failure != null) {
+              if (acquired != hold) { // The call has failed, or the caller has given up.
                 hold.close();
               }
             });
-    hold.update(); // The change may have been published before the hold was added.
+    var unusedOutcome =
+        lock.runAsync(on -> on.enqueue(Caller.SELF, hold.request), TimeLimit.NONE)
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure == null || isAppliedWithoutResult(failure)) {
+                    hold.isEnqueued = true;
+                    hold.update();
+                  } else {
+                    hold.acquired.completeExceptionally(failure);
+                  }
+                });
+    return hold.acquired;
   }
 
-  private void onChange() {
-    holds.forEach(Hold::update);
+  private static boolean isAppliedWithoutResult(Throwable failure) {
+    return TimeLimit.unwrap(failure) instanceof SessionException session
+        && session.reason() == SessionException.Reason.RESULT_EVICTED;
+  }
+
+  private void update() {
+    releaseUnowned();
+    holds.values().forEach(Hold::update);
+  }
+
+  private void releaseUnowned() {
+    long session = lock.connection().sessionId();
+    for (Ticket ticket : state.queue()) {
+      if (ticket.session() == session
+          && !holds.containsKey(ticket.request())
+          && releasing.add(ticket.token())) {
+        var unused =
+            lock.runAsync(on -> on.release(ticket.token()), TimeLimit.NONE)
+                .whenCompleteAsync(
+                    (done, failure) -> {
+                      releasing.remove(ticket.token());
+                      releaseUnowned();
+                    },
+                    Connection.RETRY);
+      }
+    }
   }
 }

@@ -84,6 +84,10 @@ public final class ReplicatedObject<T> {
     this.local = proxy(this::queryLocally);
   }
 
+  Connection connection() {
+    return owner.connection();
+  }
+
   ObjectState<T> state() {
     return state;
   }
@@ -127,7 +131,7 @@ public final class ReplicatedObject<T> {
             return caller.invoke(proxy, method, arguments);
           } catch (SessionException e) {
             if (e.reason() == SessionException.Reason.RESULT_EVICTED) {
-              owner.connection().endSession();
+              owner.connection().endSession(task.id());
             }
             throw e;
           } finally {

@@ -7,6 +7,7 @@ import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,12 +22,17 @@ final class MemoryGroup<R> implements AutoCloseable {
 
   /** Starts a node for each state machine, and waits until one of the nodes is the leader. */
   MemoryGroup(List<? extends StateMachine<R>> stateMachines) {
+    this(stateMachines, RaftConfig.DEFAULT);
+  }
+
+  MemoryGroup(List<? extends StateMachine<R>> stateMachines, RaftConfig config) {
     List<NodeId> voters =
         IntStream.range(0, stateMachines.size()).mapToObj(i -> NodeId.of("n" + i)).toList();
     for (int i = 0; i < voters.size(); i++) {
       nodes.add(
           RaftNode.builder(voters.get(i), stateMachines.get(i))
               .initialVoters(voters)
+              .config(config)
               .transport(network.transport(voters.get(i)))
               .logStore(new MemoryLogStore())
               .snapshotStore(new MemorySnapshotStore())

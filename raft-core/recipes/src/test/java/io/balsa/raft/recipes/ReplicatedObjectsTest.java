@@ -314,12 +314,12 @@ final class ReplicatedObjectsTest {
   @Test
   void lockOfAnEndedSessionIsReleased() {
     LockState state = new LockState();
-    long lost = state.enqueue(new Caller(1));
-    long next = state.enqueue(new Caller(2));
-    assertThat(state.queue().get(0).token()).isEqualTo(lost);
+    state.enqueue(new Caller(1), 7);
+    state.enqueue(new Caller(2), 7);
+    assertThat(state.queue()).extracting(LockState.Ticket::session).containsExactly(1L, 2L);
     state.onSessionEnded(1);
-    assertThat(state.queue().get(0).token()).isEqualTo(next);
-    state.release(next);
+    assertThat(state.queue()).extracting(LockState.Ticket::session).containsExactly(2L);
+    state.release(state.queue().get(0).token());
     assertThat(state.queue()).isEmpty();
   }
 

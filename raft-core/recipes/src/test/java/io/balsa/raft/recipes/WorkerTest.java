@@ -218,7 +218,7 @@ final class WorkerTest {
               return;
             }
             long first = process.objects.connection().session().join().id();
-            process.objects.connection().endSession();
+            process.objects.connection().endSession(process.objects.connection().sessionId());
             while (process.objects.connection().session().join().id() == first) {
               Thread.onSpinWait();
             }
