@@ -10,6 +10,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.Membership;
 import java.util.List;
@@ -63,12 +64,8 @@ record EntryText(String type, String details) {
               + command.getLeaseGrant().getTTL()
               + " s";
       case LEASE_REVOKE -> lease(command.getLeaseRevoke().getID());
-      case LEASE_EXPIRE -> leases(command.getLeaseExpire().getIdsList());
-      case LEASE_CHECKPOINT ->
-          leases(
-              command.getLeaseCheckpoint().getCheckpointsList().stream()
-                  .map(checkpoint -> checkpoint.getID())
-                  .toList());
+      case LEASE_EXPIRE -> leases(command.getLeaseExpire().getLeasesList());
+      case LEASE_CHECKPOINT -> leases(command.getLeaseCheckpoint().getLeasesList());
       case MEMBER_REMOVED -> Long.toHexString(command.getMemberRemoved().getId());
       case USER_ADD -> command.getUserAdd().getName();
       case USER_DELETE -> command.getUserDelete().getName();
@@ -155,9 +152,12 @@ record EntryText(String type, String details) {
     };
   }
 
-  private static String leases(List<Long> ids) {
-    return ids.stream().limit(OPS_MAX).map(EntryText::lease).collect(Collectors.joining(", "))
-        + more(ids.size());
+  private static String leases(List<SeenLease> leases) {
+    return leases.stream()
+            .limit(OPS_MAX)
+            .map(seen -> lease(seen.getId()))
+            .collect(Collectors.joining(", "))
+        + more(leases.size());
   }
 
   private static String lease(long id) {

@@ -1,7 +1,7 @@
 package io.balsa.kv.lease;
 
 import io.balsa.kv.lease.TimerWheel.Timer;
-import io.balsa.kv.proto.LeaseCheckpoint;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +22,7 @@ final class LeaseExpiryQueue {
   static final class Lease {
     final long id;
     final long ttlSeconds;
+    private final long grantIndex;
     private final Timer<Lease> expiry = Timer.of(this);
     private final Timer<Lease> checkpoint = Timer.of(this);
 
@@ -31,13 +32,23 @@ final class LeaseExpiryQueue {
     /** Whether the log may contain this lease's checkpoint, which the next renewal must clear; see {@link Lessor}. */
     boolean isCheckpointed;
 
-    /** Renewals that arrived after the deadline, and are answered when the lease is revoked. */
-    final List<CompletableFuture<Long>> lateRenewals = new ArrayList<>();
+    /** Renewals that arrived after the deadline, and are answered when this incarnation has ended. */
+    final List<CompletableFuture<Void>> lateRenewals = new ArrayList<>();
 
     Lease(LeaseRecord record) {
       this.id = record.id();
       this.ttlSeconds = record.grantedTtlSeconds();
+      this.grantIndex = record.grantIndex();
       this.isCheckpointed = record.remainingTtlSeconds() > 0;
+    }
+
+    /** Names this incarnation in a command. */
+    SeenLease seen(long remainingSeconds) {
+      return SeenLease.newBuilder()
+          .setId(id)
+          .setGrantIndex(grantIndex)
+          .setRemainingTtl(remainingSeconds)
+          .build();
     }
   }
 
@@ -86,16 +97,11 @@ final class LeaseExpiryQueue {
     isPromoted = true;
   }
 
-  /** Adds a lease whose TTL starts at the given time, unless the lease is already present. */
-  Lease add(LeaseRecord record, long fromMillis) {
-    Lease existing = leases.get(record.id());
-    if (existing != null) {
-      return existing;
-    }
+  /** Adds a lease whose TTL starts at the given time. Its id must not be present. */
+  void add(LeaseRecord record, long fromMillis) {
     Lease lease = new Lease(record);
     leases.put(lease.id, lease);
     schedule(lease, fromMillis, record.effectiveTtlSeconds());
-    return lease;
   }
 
   private void schedule(Lease lease, long fromMillis, long ttlSeconds) {
@@ -145,7 +151,7 @@ final class LeaseExpiryQueue {
   }
 
   /** Removes a revoked lease and returns its late renewals, which the lessor must then answer. */
-  List<CompletableFuture<Long>> remove(long id) {
+  List<CompletableFuture<Void>> remove(long id) {
     if (!isPromoted) {
       revokedDuringPromotion.add(id);
     }
@@ -163,18 +169,17 @@ final class LeaseExpiryQueue {
    * Returns the expired leases that the next log entry revokes. A lease remains in the set of expired leases until
    * {@link #remove}, so that a failed revocation is retried.
    */
-  List<Long> expiredBatch(long now) {
+  List<SeenLease> expiredBatch(long now) {
     deadlines.expire(now, config.expiryBatchMax(), this::markExpired);
-    return expired.keySet().stream().limit(config.expiryBatchMax()).toList();
-  }
-
-  List<Long> stillExpired(List<Long> batch) {
-    return batch.stream().filter(expired::containsKey).toList();
+    return expired.values().stream()
+        .limit(config.expiryBatchMax())
+        .map(lease -> lease.seen(0))
+        .toList();
   }
 
   /** Returns the checkpoints that are due, and schedules the next checkpoint of each of these leases. */
-  List<LeaseCheckpoint> checkpointBatch(long now) {
-    List<LeaseCheckpoint> batch = new ArrayList<>();
+  List<SeenLease> checkpointBatch(long now) {
+    List<SeenLease> batch = new ArrayList<>();
     checkpoints.expire(
         now,
         config.checkpointBatchMax(),
@@ -183,15 +188,14 @@ final class LeaseExpiryQueue {
           if (remaining > 0) {
             lease.isCheckpointed = true;
             scheduleCheckpoint(lease, now);
-            batch.add(
-                LeaseCheckpoint.newBuilder().setID(lease.id).setRemainingTTL(remaining).build());
+            batch.add(lease.seen(remaining));
           }
         });
     return batch;
   }
 
   /** Returns all late renewals, so that the lessor can fail them when this member's leadership ends. */
-  List<CompletableFuture<Long>> allLateRenewals() {
+  List<CompletableFuture<Void>> allLateRenewals() {
     return expired.values().stream().flatMap(lease -> lease.lateRenewals.stream()).toList();
   }
 

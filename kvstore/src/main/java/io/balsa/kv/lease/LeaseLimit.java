@@ -3,6 +3,7 @@ package io.balsa.kv.lease;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.LeaseView;
+import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,8 +79,8 @@ final class LeaseLimit implements ApplyListener {
   }
 
   @Override
-  public void onLeaseGranted(long id, long ttlSeconds) {
-    set(count + 1);
+  public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
+    set(replaces ? count : count + 1);
   }
 
   @Override

@@ -4,10 +4,10 @@ import io.balsa.kv.lease.LeaseExpiryQueue.Lease;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvFailpoint;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvResult;
@@ -57,6 +57,10 @@ public final class Lessor implements ApplyListener {
    *   3. An expiry or checkpoint entry contains the term in which it was proposed, and has no
    *      effect if it is appended in a different term. This prevents etcd #15247: a leader that had
    *      hung in fdatasync resumed and revoked all leases.
+   *
+   * These entries also name the incarnation of each lease, because its id can be revoked and granted
+   * again while they are in flight. Only the notifications of the apply thread add and remove
+   * leases. They precede the end of a heartbeat round, so a request finds every lease in the queue.
    *
    * A checkpoint records the remaining TTL of a long lease in the Raft log, so that the lease
    * expires even if the leader changes often. After a checkpoint, a new leader starts from the
@@ -111,7 +115,7 @@ public final class Lessor implements ApplyListener {
 
   /** Must be called after each change of the node's status. Starts or stops the tracking of leases. */
   public void onStatus(NodeStatus status) {
-    List<CompletableFuture<Long>> lateRenewals = List.of();
+    List<CompletableFuture<Void>> lateRenewals = List.of();
     LeaseExpiryQueue newQueue = null;
     synchronized (lock) {
       boolean isSameTerm =
@@ -167,23 +171,28 @@ public final class Lessor implements ApplyListener {
   // ---- applied commands ----
 
   @Override
-  public void onLeaseGranted(long id, long ttlSeconds) {
-    synchronized (lock) {
-      if (expiryQueue != null) {
-        expiryQueue.add(new LeaseRecord(id, ttlSeconds, 0), now());
-      }
-    }
+  public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
+    replace(lease.id(), lease);
   }
 
   @Override
   public void onLeaseRevoked(long id) {
-    List<CompletableFuture<Long>> lateRenewals = List.of();
+    replace(id, null);
+  }
+
+  /** Ends the current incarnation of a lease, and begins the next one, if any. */
+  private void replace(long id, @Nullable LeaseRecord next) {
+    List<CompletableFuture<Void>> lateRenewals;
     synchronized (lock) {
-      if (expiryQueue != null) {
-        lateRenewals = expiryQueue.remove(id);
+      if (expiryQueue == null) {
+        return;
+      }
+      lateRenewals = expiryQueue.remove(id);
+      if (next != null) {
+        expiryQueue.add(next, now());
       }
     }
-    lateRenewals.forEach(renewal -> renewal.complete(0L));
+    lateRenewals.forEach(renewal -> renewal.complete(null));
   }
 
   @Override
@@ -207,91 +216,69 @@ public final class Lessor implements ApplyListener {
   }
 
   private CompletableFuture<Long> renewAsLeader(long id, long term) {
-    Optional<LeaseRecord> applied = isTracked(id) ? Optional.empty() : leases.lookup(id);
+    Lease lease;
     synchronized (lock) {
       LeaseExpiryQueue queue = queueOf(term);
-      Lease lease = findOrAdd(queue, id, applied);
+      lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(0L);
       }
       long now = now();
       queue.expireIfOverdue(lease, now);
       if (lease.isExpired) {
-        CompletableFuture<Long> revoked = new CompletableFuture<>();
-        lease.lateRenewals.add(revoked);
-        return revoked;
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        lease.lateRenewals.add(ended);
+        return ended.thenCompose(done -> renewAsLeader(id, term));
       }
       if (!lease.isCheckpointed) {
         queue.renew(lease, now);
         return CompletableFuture.completedFuture(lease.ttlSeconds);
       }
     }
-    return clearCheckpoint(id, term).thenCompose(done -> renewAfterClearing(id, term, done));
-  }
-
-  /** Returns the expiry queue of a term; null if its leases aren't loaded yet or the term has ended. */
-  private @Nullable LeaseExpiryQueue promotedQueue(long term) {
-    LeaseExpiryQueue queue = expiryQueue;
-    return queue != null && queue.term == term && queue.isPromoted() ? queue : null;
+    return clearCheckpoint(lease, term).thenCompose(done -> renewAfterClearing(lease, term, done));
   }
 
   /** @throws io.balsa.kv.model.KvException LEADER_CHANGED if the term has ended or its leases aren't loaded yet */
   private LeaseExpiryQueue queueOf(long term) {
-    LeaseExpiryQueue queue = promotedQueue(term);
-    if (queue == null) {
+    LeaseExpiryQueue queue = expiryQueue;
+    if (queue == null || queue.term != term || !queue.isPromoted()) {
       throw KvError.LEADER_CHANGED.exception();
     }
     return queue;
   }
 
-  private boolean isTracked(long id) {
-    synchronized (lock) {
-      return expiryQueue != null && expiryQueue.get(id) != null;
-    }
-  }
-
-  /** Returns a lease or null. Adds a granted lease to the queue if {@link #onLeaseGranted} hasn't done so yet. */
-  private @Nullable Lease findOrAdd(
-      LeaseExpiryQueue queue, long id, Optional<LeaseRecord> applied) {
-    Lease lease = queue.get(id);
-    return lease == null && applied.isPresent() ? queue.add(applied.get(), now()) : lease;
-  }
-
   /** Proposes to clear a lease's checkpoint. Completes with true if the command was committed in the given term. */
-  private CompletableFuture<Boolean> clearCheckpoint(long id, long term) {
-    LeaseCheckpoint full = LeaseCheckpoint.newBuilder().setID(id).setRemainingTTL(0).build();
+  private CompletableFuture<Boolean> clearCheckpoint(Lease lease, long term) {
     CompletableFuture<Outcome<KvResult>> logged;
     synchronized (checkpointOrder) {
       synchronized (lock) {
-        LeaseExpiryQueue queue = promotedQueue(term);
-        Lease lease = queue == null ? null : queue.get(id);
-        if (queue != null && lease != null) {
-          queue.cancelCheckpoint(lease);
-        }
+        queueOf(term).cancelCheckpoint(lease);
       }
-      logged = replica.propose(checkpointCommand(List.of(full), term));
+      logged = replica.propose(checkpointCommand(List.of(lease.seen(0)), term));
     }
-    return logged.thenApply(
-        outcome ->
-            outcome instanceof Outcome.Committed<KvResult> committed
-                && committed.id().term() == term);
+    return logged.thenApply(outcome -> hasTakenEffect(outcome, term));
   }
 
-  private CompletableFuture<Long> renewAfterClearing(long id, long term, boolean committed) {
+  private static boolean hasTakenEffect(@Nullable Outcome<KvResult> outcome, long term) {
+    return outcome instanceof Outcome.Committed<KvResult> committed
+        && committed.id().term() == term
+        && committed.result() instanceof KvResult.Ok;
+  }
+
+  private CompletableFuture<Long> renewAfterClearing(Lease lease, long term, boolean committed) {
     synchronized (lock) {
       LeaseExpiryQueue queue = queueOf(term);
-      Lease lease = queue.get(id);
-      if (lease == null) {
-        return CompletableFuture.completedFuture(0L);
+      if (queue.get(lease.id) == lease) {
+        if (committed && !lease.isExpired) {
+          lease.isCheckpointed = false;
+          queue.renew(lease, now());
+          return CompletableFuture.completedFuture(lease.ttlSeconds);
+        }
+        queue.scheduleCheckpoint(lease, now());
+        return CompletableFuture.failedFuture(KvError.TIMEOUT.exception());
       }
-      if (committed && !lease.isExpired) {
-        lease.isCheckpointed = false;
-        queue.renew(lease, now());
-        return CompletableFuture.completedFuture(lease.ttlSeconds);
-      }
-      queue.scheduleCheckpoint(lease, now());
-      return CompletableFuture.failedFuture(KvError.TIMEOUT.exception());
     }
+    return renewAsLeader(lease.id, term); // The incarnation has ended.
   }
 
   /** The remaining TTL; empty if the lease doesn't exist. Fails like {@link #renew} if this member doesn't lead. */
@@ -300,10 +287,9 @@ public final class Lessor implements ApplyListener {
   }
 
   private CompletableFuture<Optional<TimeToLive>> timeToLiveAsLeader(long id, long term) {
-    Optional<LeaseRecord> applied = isTracked(id) ? Optional.empty() : leases.lookup(id);
     synchronized (lock) {
       LeaseExpiryQueue queue = queueOf(term);
-      Lease lease = findOrAdd(queue, id, applied);
+      Lease lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(Optional.empty());
       }
@@ -355,8 +341,6 @@ public final class Lessor implements ApplyListener {
       return;
     }
     if (!leases.mayExpire()) {
-      // A proposal could follow the promotion of the standby cluster in the log, and then take
-      // effect.
       return;
     }
     logCheckpoints(queue);
@@ -364,7 +348,7 @@ public final class Lessor implements ApplyListener {
   }
 
   private void logCheckpoints(LeaseExpiryQueue queue) {
-    List<LeaseCheckpoint> checkpoints;
+    List<SeenLease> checkpoints;
     CompletableFuture<Outcome<KvResult>> logged;
     synchronized (checkpointOrder) {
       synchronized (lock) {
@@ -387,13 +371,13 @@ public final class Lessor implements ApplyListener {
 
   /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
   private void proposeExpiredBatch(LeaseExpiryQueue queue) {
-    List<Long> ids;
+    List<SeenLease> batch;
     synchronized (lock) {
       if (expiryQueue != queue || queue.isExpiring || now() < queue.expiryNotBefore) {
         return;
       }
-      ids = queue.expiredBatch(now());
-      if (ids.isEmpty()) {
+      batch = queue.expiredBatch(now());
+      if (batch.isEmpty()) {
         return;
       }
       queue.isExpiring = true;
@@ -401,53 +385,39 @@ public final class Lessor implements ApplyListener {
     var unused =
         leadership
             .confirm()
-            .thenCompose(term -> proposeExpiry(queue, term, ids))
+            .thenCompose(term -> proposeExpiry(queue, term, batch))
             .whenCompleteAsync(
-                (outcome, failure) ->
-                    onExpiryOutcome(queue, ids, outcome == null ? failure : outcome),
-                background);
+                (outcome, failure) -> onExpiryOutcome(queue, outcome, failure), background);
   }
 
   private CompletableFuture<Outcome<KvResult>> proposeExpiry(
-      LeaseExpiryQueue queue, long confirmedTerm, List<Long> ids) {
+      LeaseExpiryQueue queue, long confirmedTerm, List<SeenLease> batch) {
     if (confirmedTerm != queue.term) {
       return CompletableFuture.failedFuture(KvError.LEADER_CHANGED.exception());
     }
-    List<Long> stillExpired;
-    synchronized (lock) {
-      // During the heartbeat round, a client may have revoked a lease and granted a new one with
-      // the same id.
-      stillExpired = expiryQueue == queue ? queue.stillExpired(ids) : List.of();
-    }
-    if (stillExpired.isEmpty()) {
-      return CompletableFuture.failedFuture(KvError.LEASE_NOT_FOUND.exception());
-    }
     Failpoints.at(KvFailpoint.LEASE_BEFORE_EXPIRY);
-    LeaseExpire expire =
-        LeaseExpire.newBuilder().addAllIds(stillExpired).setTerm(queue.term).build();
+    LeaseExpire expire = LeaseExpire.newBuilder().addAllLeases(batch).setTerm(queue.term).build();
     return replica.propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseExpire(expire)));
   }
 
-  /** @param outcome of the proposal, or the exception with which it failed */
-  private void onExpiryOutcome(LeaseExpiryQueue queue, List<Long> ids, Object outcome) {
-    boolean committed = outcome instanceof Outcome.Committed;
-    List<Long> revoked = ids.stream().filter(id -> leases.lookup(id).isEmpty()).toList();
-    revoked.forEach(this::onLeaseRevoked);
+  private void onExpiryOutcome(
+      LeaseExpiryQueue queue, @Nullable Outcome<KvResult> outcome, @Nullable Throwable failure) {
+    boolean hasEffect = hasTakenEffect(outcome, queue.term);
     synchronized (lock) {
       queue.isExpiring = false;
-      boolean hasEffect = committed && !revoked.isEmpty();
       queue.expiryNotBefore = hasEffect ? now() : now() + config.expiryPause().toMillis();
     }
-    if (committed) {
+    if (outcome instanceof Outcome.Committed) {
       proposeExpiredBatch(queue);
     } else {
-      LOG.info("failed to revoke {} expired leases, retrying: {}", ids.size(), outcome);
+      LOG.info(
+          "failed to revoke expired leases, retrying: {}", outcome == null ? failure : outcome);
     }
   }
 
-  private static Bytes checkpointCommand(List<LeaseCheckpoint> checkpoints, long term) {
+  private static Bytes checkpointCommand(List<SeenLease> checkpoints, long term) {
     LeaseRemainders remainders =
-        LeaseRemainders.newBuilder().addAllCheckpoints(checkpoints).setTerm(term).build();
+        LeaseRemainders.newBuilder().addAllLeases(checkpoints).setTerm(term).build();
     return CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(remainders));
   }
 

@@ -2,8 +2,6 @@ package io.balsa.kv.lock;
 
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.model.KvException;
-import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.DeleteRangeResponse;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -58,12 +56,16 @@ public final class LocalKvClient {
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
+    return txn(KvCommand.newBuilder().setTxn(request));
+  }
+
+  CompletableFuture<TxnResponse> txn(KvCommand.Builder command) {
     try {
-      parts.validator().txn(request);
+      parts.validator().txn(command.getTxn());
     } catch (KvException e) {
       return CompletableFuture.failedFuture(e);
     }
-    return propose(KvCommand.newBuilder().setTxn(request), TxnResponse.class)
+    return propose(command, TxnResponse.class)
         .thenApply(
             response ->
                 response.toBuilder()
@@ -71,18 +73,12 @@ public final class LocalKvClient {
                     .build());
   }
 
-  CompletableFuture<DeleteRangeResponse> delete(DeleteRangeRequest request) {
-    try {
-      parts.validator().deleteRange(request);
-    } catch (KvException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-    return propose(KvCommand.newBuilder().setDeleteRange(request), DeleteRangeResponse.class)
-        .thenApply(
-            response ->
-                response.toBuilder()
-                    .setHeader(headerAt(response.getHeader().getRevision()))
-                    .build());
+  /** Completes with a revision that includes every write that was acknowledged before the call. */
+  CompletableFuture<Long> currentRevision() {
+    return parts
+        .router()
+        .commandBarrier()
+        .thenApply(passed -> parts.state().events().currentRevision());
   }
 
   /** Grants a lease. Completes with the lease's id. */

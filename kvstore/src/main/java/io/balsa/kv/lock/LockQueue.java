@@ -10,6 +10,8 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.state.ReadView;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,12 +32,8 @@ import java.util.concurrent.CompletableFuture;
  */
 record LockQueue(LocalKvClient kv, ByteString name) {
 
-  /**
-   * The result of joining the queue.
-   *
-   * @param created false if the lease already had a ticket
-   */
-  record Entry(LockTicket ticket, boolean created, ByteString value, ResponseHeader header) {}
+  /** The result of joining the queue. */
+  record Entry(LockTicket ticket, ByteString value, ResponseHeader header) {}
 
   /**
    * The position of a ticket.
@@ -48,7 +46,7 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   /** The key that holds the lock, if any, and the revision at which it was read. */
   record Holder(Optional<KeyValue> holder, long revision) {}
 
-  /** Adds a ticket for a lease to the end of the queue, or returns the lease's existing ticket. */
+  /** Adds a ticket for a lease to the end of the queue, or returns the lease's existing ticket. Claims the ticket. */
   CompletableFuture<Entry> join(long lease, ByteString value) {
     ByteString key = keyOf(lease);
     TxnRequest create =
@@ -58,28 +56,56 @@ record LockQueue(LocalKvClient kv, ByteString name) {
             .addFailure(
                 RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
             .build();
-    return kv.txn(create).thenApply(response -> toEntry(key, value, response));
+    TicketClaim.Builder claim = TicketClaim.newBuilder().setKey(key).setLease(lease);
+    return kv.txn(KvCommand.newBuilder().setTxn(create).setTicketClaim(claim))
+        .thenApply(response -> toEntry(key, value, response));
   }
 
   private static Entry toEntry(ByteString key, ByteString value, TxnResponse response) {
     ResponseHeader header = response.getHeader();
     if (response.getSucceeded()) {
-      return new Entry(new LockTicket(key, header.getRevision()), true, value, header);
+      return new Entry(new LockTicket(key, header.getRevision()), value, header);
     }
     KeyValue existing = response.getResponses(0).getResponseRange().getKvs(0);
     return new Entry(
-        new LockTicket(key, existing.getCreateRevision()), false, existing.getValue(), header);
+        new LockTicket(key, existing.getCreateRevision()), existing.getValue(), header);
+  }
+
+  /**
+   * Withdraws the claim of one {@link #join}. Must not be repeated if the outcome is unknown.
+   *
+   * @param releasesIfLast whether to remove the ticket if no claim remains
+   */
+  CompletableFuture<TxnResponse> leave(LockTicket ticket, long lease, boolean releasesIfLast) {
+    TicketClaim.Builder claim =
+        TicketClaim.newBuilder()
+            .setKey(ticket.key())
+            .setLease(lease)
+            .setWithdrawnFrom(ticket.createRevision());
+    TxnRequest ifLast =
+        releasesIfLast
+            ? deleteIf(createdAt(ticket.key(), ticket.createRevision()))
+            : TxnRequest.getDefaultInstance();
+    return kv.txn(KvCommand.newBuilder().setTxn(ifLast).setTicketClaim(claim));
   }
 
   /** Removes a ticket from the queue by deleting its key. Has no effect if the ticket no longer exists. */
   CompletableFuture<TxnResponse> release(LockTicket ticket) {
-    return kv.txn(
-        TxnRequest.newBuilder()
-            .addCompare(createdAt(ticket.key(), ticket.createRevision()))
-            .addSuccess(
-                RequestOp.newBuilder()
-                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(ticket.key())))
-            .build());
+    return kv.txn(deleteIf(createdAt(ticket.key(), ticket.createRevision())));
+  }
+
+  /** Returns a transaction that deletes a key unless it was created after a revision. */
+  static TxnRequest deleteIfCreatedBy(ByteString key, long revision) {
+    return deleteIf(
+        createdAt(key, revision + 1).toBuilder().setResult(Compare.CompareResult.LESS).build());
+  }
+
+  private static TxnRequest deleteIf(Compare condition) {
+    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(condition.getKey());
+    return TxnRequest.newBuilder()
+        .addCompare(condition)
+        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete))
+        .build();
   }
 
   /** Updates a ticket if it still exists, and attaches its key to the given lease; 0 keeps the current lease. */

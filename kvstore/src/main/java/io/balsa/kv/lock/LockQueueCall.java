@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.watch.WatchHub;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,14 +26,14 @@ final class LockQueueCall<T> {
   private static final long SESSION_TTL_SECONDS = 60;
 
   /*
-   * When the call ends, its key is deleted or kept as follows. A key that remains in the queue
-   * blocks all clients behind it.
+   * Calls with the same lease share a key, and each of them has a claim on it. The state machine
+   * counts the claims, because the commands of an abandoned call and its repetition can reach the
+   * log in any order. A key that remains in the queue blocks all clients behind it.
    *
-   *   success                          kept: the client holds the lock
-   *   cancelled or failed              deleted
-   *   member stops                     kept if the client specified the lease: a retry on another
-   *                                    member finds the same ticket
-   *   key existed and was first        kept: an earlier call acquired the lock with it
+   *   success                 keeps its claim: the client holds the lock
+   *   cancelled or failed     withdraws its claim, and deletes the key if no claim remains
+   *   member stops            withdraws its claim, but keeps the key: a retry on another member
+   *                           finds the same ticket
    *
    * If the call was granted its own lease, it deletes the key by revoking this lease. If the
    * revocation fails, the key remains until the lease expires.
@@ -46,7 +47,8 @@ final class LockQueueCall<T> {
   /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
   private long grantedLease;
 
-  private @Nullable LockTicket ticketToRelease;
+  /** The ticket on which this call has a claim. */
+  private @Nullable LockTicket claimed;
 
   private volatile @Nullable KeyDeletionWaiter deletionWaiter;
 
@@ -95,7 +97,7 @@ final class LockQueueCall<T> {
 
   private void join(long lease) {
     then(
-        queue.join(lease, options.value()).thenApply(this::rememberIfCreated),
+        queue.join(lease, options.value()).thenApply(this::rememberClaim),
         entry -> {
           Candidate candidate = new Candidate(entry.ticket(), lease, entry.header());
           if (options.updatesValue() && !entry.value().equals(options.value())) {
@@ -106,15 +108,12 @@ final class LockQueueCall<T> {
         });
   }
 
-  private LockQueue.Entry rememberIfCreated(LockQueue.Entry entry) {
-    if (entry.created()) {
-      ticketToRelease = entry.ticket();
-    }
+  private LockQueue.Entry rememberClaim(LockQueue.Entry entry) {
+    claimed = entry.ticket();
     return entry;
   }
 
   private void updateValue(Candidate candidate) {
-    ticketToRelease = candidate.ticket();
     then(
         queue.updateValue(candidate.ticket(), candidate.lease(), options.value()),
         updated -> {
@@ -158,7 +157,6 @@ final class LockQueueCall<T> {
    * a release wakes up a single waiter. The call's own key is deleted if its lease expires.
    */
   private void waitForDeletion(Candidate candidate, ByteString previous, long fromRevision) {
-    ticketToRelease = candidate.ticket();
     KeyDeletionWaiter waiter =
         KeyDeletionWaiter.start(hub, List.of(previous, candidate.ticket().key()), fromRevision);
     deletionWaiter = waiter;
@@ -198,7 +196,7 @@ final class LockQueueCall<T> {
   }
 
   private void failLost() {
-    ticketToRelease = null;
+    claimed = null;
     fail(options.lostError().exception());
   }
 
@@ -208,25 +206,36 @@ final class LockQueueCall<T> {
   }
 
   private void cleanUp(Throwable reason) {
-    LockTicket ticket = ticketToRelease;
-    ticketToRelease = null;
+    LockTicket ticket = claimed;
+    claimed = null;
     if (grantedLease != 0) {
       logFailure(queue.kv().revokeLease(grantedLease), "lease " + Long.toHexString(grantedLease));
-    } else if (ticket != null && !isServerStopped(reason)) {
-      logFailure(queue.release(ticket), "key " + ticket.key().toStringUtf8());
+    } else if (ticket != null) {
+      logFailure(
+          leave(ticket, !is(KvError.SERVER_STOPPED, reason)), "key " + ticket.key().toStringUtf8());
     }
   }
 
-  private static boolean isServerStopped(Throwable reason) {
-    return KvException.unwrap(reason) instanceof KvException kv
-        && kv.error() == KvError.SERVER_STOPPED;
+  /** Repeats the command while this member has no leader. */
+  private CompletableFuture<TxnResponse> leave(LockTicket ticket, boolean releasesIfLast) {
+    return queue
+        .leave(ticket, options.lease(), releasesIfLast)
+        .exceptionallyCompose(
+            failure ->
+                is(KvError.NOT_PROPOSED, failure)
+                    ? leave(ticket, releasesIfLast)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean is(KvError error, Throwable failure) {
+    return KvException.unwrap(failure) instanceof KvException kv && kv.error() == error;
   }
 
   private static void logFailure(CompletableFuture<?> removal, String what) {
     var unused =
         removal.whenComplete(
             (result, failure) -> {
-              if (failure != null) {
+              if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
                 log.warn(
                     "failed to release {}; other clients can't acquire the lock until the lease"
                         + " expires: {}",

@@ -2,7 +2,7 @@ package io.balsa.kv.lock;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.KvError;
-import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.lock.LockGrpc;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
@@ -11,6 +11,7 @@ import io.balsa.kv.proto.lock.UnlockResponse;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.watch.WatchHub;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The Lock service of the etcd v3 API. A lock is held until it is released or its lease expires. A client that was
@@ -44,16 +45,23 @@ public final class LockService extends LockGrpc.LockImplBase {
     UnaryReply.send(observer, call.start());
   }
 
-  /** Deletes the key without checking that it belongs to a lock. */
+  /**
+   * Deletes the key without checking that it belongs to a lock. Spares a key that is created after the call has ended: the
+   * client may have repeated the call on another member, and acquired the lock again.
+   */
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
-    UnaryReply.send(
-        observer,
+    LocalKvClient client = kv.forCaller();
+    CompletableFuture<TxnResponse> deletion =
+        client
+            .currentRevision()
+            .thenCompose(now -> client.txn(LockQueue.deleteIfCreatedBy(request.getKey(), now)));
+    CompletableFuture<UnlockResponse> response =
         LockErrors.withoutCode(
-            kv.forCaller()
-                .delete(DeleteRangeRequest.newBuilder().setKey(request.getKey()).build())
-                .thenApply(
-                    deleted ->
-                        UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build())));
+            deletion.thenApply(
+                deleted -> UnlockResponse.newBuilder().setHeader(deleted.getHeader()).build()));
+    // A cancelled future doesn't start its transaction.
+    var unused = response.whenComplete((sent, failure) -> deletion.cancel(false));
+    UnaryReply.send(observer, response);
   }
 }

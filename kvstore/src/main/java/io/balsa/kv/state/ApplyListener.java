@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.List;
 
 /**
@@ -23,7 +24,8 @@ public interface ApplyListener {
   /** Called after a compaction. From then on, requests to read or watch revisions before {@code revision} fail. */
   default void onCompacted(long revision) {}
 
-  default void onLeaseGranted(long id, long ttlSeconds) {}
+  /** @param replaces whether the lease is a new incarnation of an id that still exists, as in a standby cluster */
+  default void onLeaseGranted(LeaseRecord lease, boolean replaces) {}
 
   /** Called when a lease is revoked or has expired. {@link #onApplied} reports the deletion of its keys. */
   default void onLeaseRevoked(long id) {}

@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -29,8 +30,8 @@ final class ApplyListeners implements ApplyListener {
   }
 
   @Override
-  public void onLeaseGranted(long id, long ttlSeconds) {
-    notifyEach(listener -> listener.onLeaseGranted(id, ttlSeconds));
+  public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
+    notifyEach(listener -> listener.onLeaseGranted(lease, replaces));
   }
 
   @Override

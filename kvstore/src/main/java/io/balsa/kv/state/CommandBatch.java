@@ -14,12 +14,12 @@ import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.CompactionResponse;
 import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.proto.Event;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseRevokeResponse;
 import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -27,7 +27,9 @@ import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.auth.AuthCommands;
@@ -48,6 +50,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.kv.state.txn.TxnEvaluator;
 import io.balsa.kv.state.txn.TxnWriter;
@@ -270,14 +273,13 @@ final class CommandBatch {
   /** Applies changes of the cluster that this standby cluster follows. */
   private Message follow(FollowedChanges changes) {
     checkFollowed(changes);
-    if (changes.hasAuth()) {
+    if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
       AuthState newState = AuthState.of(changes.getAuth());
       AuthTable.store(rows, auth, newState);
       auth = newState;
     }
     for (Lease lease : changes.getGrantedLeasesList()) {
-      LeaseTable.store(rows, new LeaseRecord(lease.getID(), lease.getTTL(), 0));
-      notifications.add(listener -> listener.onLeaseGranted(lease.getID(), lease.getTTL()));
+      startLease(lease.getID(), lease.getTTL());
     }
     for (FollowedRevision next : changes.getRevisionsList()) {
       if (next.getRevision() == revision + 1) {
@@ -290,8 +292,9 @@ final class CommandBatch {
       }
     }
     for (long id : changes.getRevokedLeasesList()) {
-      LeaseTable.remove(rows, id);
-      notifications.add(listener -> listener.onLeaseRevoked(id));
+      if (LeaseTable.exists(rows, id) && LeaseTable.keys(rows, id).isEmpty()) {
+        removeLease(id);
+      }
     }
     if (changes.getCompacted() > Math.max(0, compacted)) {
       compacted = changes.getCompacted();
@@ -326,9 +329,7 @@ final class CommandBatch {
     rows.delete(Tables.STANDBY);
     alarms = alarms.withStandby(false);
     for (LeaseRecord lease : LeaseTable.all(rows, ResultMemory.UNLIMITED, 0)) {
-      LeaseTable.store(rows, new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), 0));
-      notifications.add(listener -> listener.onLeaseRevoked(lease.id()));
-      notifications.add(listener -> listener.onLeaseGranted(lease.id(), lease.grantedTtlSeconds()));
+      startLease(lease.id(), lease.grantedTtlSeconds());
     }
   }
 
@@ -340,11 +341,29 @@ final class CommandBatch {
         switch (command.getBodyCase()) {
           case PUT -> ops.checkAndPut(command.getPut(), before);
           case DELETE_RANGE -> ops.checkAndDelete(command.getDeleteRange());
-          default -> new TxnEvaluator(ops).evaluate(command.getTxn(), before);
+          default -> new TxnEvaluator(ops).evaluate(txnAfterClaim(command, before), before);
         };
     adoptChanges(writer);
     isResponseDropped = ops.isResponseDropped();
     return response;
+  }
+
+  /** Applies the command's {@link TicketClaim}, if any. Returns an empty transaction if the key must be kept. */
+  private TxnRequest txnAfterClaim(KvCommand command, MvccReader before) {
+    if (!command.hasTicketClaim()) {
+      return command.getTxn();
+    }
+    TicketClaim claim = command.getTicketClaim();
+    if (claim.getWithdrawnFrom() == 0) {
+      LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), 1);
+      return command.getTxn();
+    }
+    VersionRow ticket = before.latest(claim.getKey());
+    boolean isUnclaimed =
+        ticket != null
+            && ticket.create() == claim.getWithdrawnFrom()
+            && LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), -1) == 0;
+    return isUnclaimed ? command.getTxn() : TxnRequest.getDefaultInstance();
   }
 
   /** Counts the current keys of a range, including the changes of this batch. */
@@ -400,13 +419,20 @@ final class CommandBatch {
     if (LeaseTable.exists(rows, id)) {
       throw KvError.LEASE_EXISTS.exception();
     }
-    LeaseTable.store(rows, new LeaseRecord(id, request.getTTL(), 0));
-    notifications.add(listener -> listener.onLeaseGranted(id, request.getTTL()));
+    startLease(id, request.getTTL());
     return LeaseGrantResponse.newBuilder()
         .setHeader(header())
         .setID(id)
         .setTTL(request.getTTL())
         .build();
+  }
+
+  /** Begins a new incarnation of a lease. */
+  private void startLease(long id, long ttlSeconds) {
+    LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, entry.index());
+    boolean replaces = LeaseTable.exists(rows, id);
+    LeaseTable.store(rows, lease);
+    notifications.add(listener -> listener.onLeaseGranted(lease, replaces));
   }
 
   private Message revoke(LeaseRevokeRequest request) {
@@ -417,16 +443,17 @@ final class CommandBatch {
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
   }
 
-  /** Has no effect if the term has changed since the proposal, so that a deposed leader can't revoke leases. */
   private Message expire(LeaseExpire request) {
-    if (request.getTerm() == entry.term()) {
-      for (long id : request.getIdsList()) {
-        if (LeaseTable.exists(rows, id)) {
-          removeLease(id);
-        }
-      }
+    for (SeenLease seen : request.getLeasesList()) {
+      findUnchanged(seen, request.getTerm()).ifPresent(lease -> removeLease(lease.id()));
     }
     return emptyResponse();
+  }
+
+  /** Returns the lease that the leader of a term has seen; empty if the term or the lease's incarnation has ended. */
+  private Optional<LeaseRecord> findUnchanged(SeenLease seen, long term) {
+    return Optional.ofNullable(LeaseTable.find(rows, seen.getId()))
+        .filter(lease -> term == entry.term() && lease.grantIndex() == seen.getGrantIndex());
   }
 
   /** Removes a lease and deletes its keys in key order, as one revision. */
@@ -440,16 +467,14 @@ final class CommandBatch {
     notifications.add(listener -> listener.onLeaseRevoked(id));
   }
 
-  /** Stores the remaining TTLs of leases. Has no effect if the term has changed, as for {@link #expire}. */
   private Message checkpoint(LeaseRemainders request) {
-    if (request.getTerm() != entry.term()) {
-      return emptyResponse();
-    }
-    for (LeaseCheckpoint checkpoint : request.getCheckpointsList()) {
-      LeaseRecord lease = LeaseTable.find(rows, checkpoint.getID());
+    for (SeenLease seen : request.getLeasesList()) {
+      LeaseRecord lease = findUnchanged(seen, request.getTerm()).orElse(null);
       if (lease != null) {
-        long remaining = checkpoint.getRemainingTTL();
-        LeaseTable.store(rows, new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), remaining));
+        long remaining = seen.getRemainingTtl();
+        LeaseTable.store(
+            rows,
+            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), remaining, lease.grantIndex()));
         notifications.add(listener -> listener.onLeaseCheckpointed(lease.id(), remaining));
       }
     }

@@ -131,6 +131,35 @@ class LessorTest {
     assertThat(exists(8)).isFalse();
   }
 
+  @Test
+  void expiryInFlightSparesLeaseGrantedAgain() {
+    lead();
+    grant(7, 10);
+    grant(8, 10);
+    replica.holdProposals(true);
+    advance(10_300);
+    revoke(7);
+    grant(7, 10);
+    replica.holdProposals(false);
+    assertThat(exists(7)).isTrue();
+    assertThat(exists(8)).isFalse();
+    advance(11_000);
+    assertThat(exists(7)).isFalse();
+  }
+
+  @Test
+  void checkpointInFlightSparesLeaseGrantedAgain() {
+    lead();
+    grant(7, 400);
+    replica.holdProposals(true);
+    advance(301_000);
+    revoke(7);
+    grant(7, 3600);
+    replica.holdProposals(false);
+    lead();
+    assertThat(lessor.timeToLive(7).join()).hasValue(new TimeToLive(3601, 3600));
+  }
+
   /** Clients of a standby cluster's leases renew them in the followed cluster. */
   @Test
   void promotionKeepsLeasesThatWereNotRenewedOnStandby() {
@@ -152,12 +181,17 @@ class LessorTest {
           FollowedChanges.newBuilder().addGrantedLeases(Lease.newBuilder().setID(7).setTTL(10)));
 
       leader.holdProposals(true);
+      do {
+        advance(standbyLessor, 500);
+      } while (standbyLessor.timeToLive(7).join().orElseThrow().remainingSeconds() > 0);
       advance(standbyLessor, 60_000);
+      CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7);
       follow(
           standbyLog,
           FollowedChanges.newBuilder().setPromoteAt(standby.events().currentRevision()));
       leader.holdProposals(false); // They follow the promotion in the log.
       assertThat(standby.leases().lookup(7)).isPresent();
+      assertThat(earlyRenewal).isCompletedWithValue(10L);
 
       advance(standbyLessor, 60_000);
       assertThat(standby.leases().lookup(7)).isEmpty();
@@ -348,7 +382,7 @@ class LessorTest {
     List<Integer> batches =
         log.commands.stream()
             .filter(KvCommand::hasLeaseExpire)
-            .map(command -> command.getLeaseExpire().getIdsCount())
+            .map(command -> command.getLeaseExpire().getLeasesCount())
             .toList();
     assertThat(batches).hasSize(200).allMatch(size -> size == 500);
     assertThat(lessor.size()).isZero();

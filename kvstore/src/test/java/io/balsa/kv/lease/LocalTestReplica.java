@@ -104,6 +104,10 @@ public final class LocalTestReplica implements Replica {
     return barriers.delayed();
   }
 
+  public int heldProposals() {
+    return proposals.delayed();
+  }
+
   public void holdProposals(boolean hold) {
     proposals.close(hold);
   }

@@ -15,6 +15,7 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.CommandResults;
@@ -27,6 +28,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,19 +40,22 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests cancelled calls and stopping members at every step of joining a lock queue. */
 @Timeout(60)
 final class LockQueueCallTest {
   private final KvStateMachine state =
       KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
-  private final LocalTestReplica replica = new LocalTestReplica(new LocalTestReplica.Log(state));
-  private final RequestRouter router =
-      new RequestRouter(
-          replica,
-          99,
-          LocalTestReplica.SELF,
-          RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+  private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
+  private final LocalTestReplica replica = new LocalTestReplica(log);
+  private final RequestRouter router = routerOf(replica);
+
+  /** A second member, whose proposals a test delays. */
+  private final LocalTestReplica slowReplica = new LocalTestReplica(log);
+
+  private final RequestRouter slowRouter = routerOf(slowReplica);
 
   /** A single thread, so that reads run in order; see {@link #awaitReads}. */
   private final ReadPool reads = new ReadPool("test", 1);
@@ -62,15 +67,20 @@ final class LockQueueCallTest {
           revision -> router.header(revision).build(),
           System::nanoTime);
   private final AtomicLong lastLease = new AtomicLong();
-  private final LocalKvClient kv =
-      new LocalKvClient(
-          new LocalKvClient.Parts(
-              router,
-              state,
-              new RequestValidator(128),
-              reads,
-              (request, caller) -> grant(request)));
+  private final LocalKvClient kv = clientOf(router);
   private final LockQueue queue = new LockQueue(kv, ByteString.copyFromUtf8("job"));
+  private final LockQueue slowQueue = new LockQueue(clientOf(slowRouter), queue.name());
+
+  private static RequestRouter routerOf(LocalTestReplica member) {
+    return new RequestRouter(
+        member, 99, LocalTestReplica.SELF, RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+  }
+
+  private LocalKvClient clientOf(RequestRouter member) {
+    return new LocalKvClient(
+        new LocalKvClient.Parts(
+            member, state, new RequestValidator(128), reads, (request, caller) -> grant(request)));
+  }
 
   @BeforeEach
   void start() {
@@ -83,6 +93,7 @@ final class LockQueueCallTest {
   void stop() {
     hub.close();
     router.close();
+    slowRouter.close();
     reads.close();
     state.close();
   }
@@ -120,6 +131,98 @@ final class LockQueueCallTest {
     resultOf(call(lease));
     assertThat(keys()).hasSize(1);
     assertThat(state.events().currentRevision()).as("no write after the first call").isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void repeatedCallKeepsItsTicketWhenFirstAttemptIsCancelled(
+      boolean firstAttemptJoinsFirst, boolean isGrantedBeforeCleanUp) throws Exception {
+    LockQueueCall.Grant holder = resultOf(call(newLease()));
+    long lease = newLease();
+    slowReplica.holdProposals(!firstAttemptJoinsFirst);
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(lease);
+    slowReplica.holdProposals(false);
+    awaitReads();
+    KeyValue ticket = keys().get(1);
+    CompletableFuture<LockQueueCall.Grant> next = call(newLease());
+
+    cancelWithDelayedCleanUp(firstAttempt);
+    if (isGrantedBeforeCleanUp) {
+      resultOf(queue.release(holder.ticket()));
+      resultOf(repeated);
+    }
+    slowReplica.holdProposals(false);
+
+    assertThat(keys()).contains(ticket);
+    resultOf(queue.release(holder.ticket()));
+    assertThat(resultOf(repeated).ticket().createRevision()).isEqualTo(ticket.getCreateRevision());
+    assertThat(next).isNotDone();
+  }
+
+  @Test
+  void lastCancelledAttemptDeletesKey() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(slowQueue, lease);
+    awaitReads();
+    cancelWithDelayedCleanUp(firstAttempt);
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(2);
+    repeated.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
+  void delayedCleanUpSparesRecreatedKey() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    awaitReads();
+    cancelWithDelayedCleanUp(firstAttempt);
+    KeyValue old = keys().get(1);
+    resultOf(queue.release(new LockTicket(old.getKey(), old.getCreateRevision())));
+    CompletableFuture<LockQueueCall.Grant> second = call(lease);
+    CompletableFuture<LockQueueCall.Grant> third = call(slowQueue, lease);
+    slowReplica.holdProposals(false);
+    awaitReads();
+    cancelWithDelayedCleanUp(third);
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(2);
+    assertThat(second).isNotDone();
+  }
+
+  @Test
+  void delayedUnlockSparesLockThatWasAcquiredAgain() throws Exception {
+    long lease = newLease();
+    LockTicket first = resultOf(call(lease)).ticket();
+    slowReplica.holdProposals(true);
+    new LockService(slowQueue.kv(), hub)
+        .unlock(UnlockRequest.newBuilder().setKey(first.key()).build(), new IgnoredResponse<>());
+    await(() -> slowReplica.heldProposals() == 1);
+    resultOf(queue.release(first));
+    resultOf(call(lease));
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(1);
+  }
+
+  private static final class IgnoredResponse<T> implements StreamObserver<T> {
+    @Override
+    public void onNext(T response) {}
+
+    @Override
+    public void onError(Throwable failure) {}
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  /** Cancels a call of the slow member, and waits until the member has proposed its clean-up. */
+  private void cancelWithDelayedCleanUp(CompletableFuture<?> call) {
+    slowReplica.holdProposals(true);
+    call.cancel(false);
+    await(() -> slowReplica.heldProposals() == 1);
   }
 
   @Test
@@ -168,6 +271,9 @@ final class LockQueueCallTest {
     assertFails(KvError.SERVER_STOPPED, third);
     await(() -> keys().size() == 2);
     assertThat(keys().get(1).getLease()).isEqualTo(lease);
+    LockTicket retried = resultOf(queue.join(lease, ByteString.EMPTY)).ticket();
+    resultOf(queue.leave(retried, lease, true));
+    assertThat(keys()).as("the stopped call has no claim any more").hasSize(1);
     assertFails(KvError.SERVER_STOPPED, call(newLease()));
   }
 
@@ -207,8 +313,12 @@ final class LockQueueCallTest {
   }
 
   private CompletableFuture<LockQueueCall.Grant> call(long lease) {
+    return call(queue, lease);
+  }
+
+  private CompletableFuture<LockQueueCall.Grant> call(LockQueue through, long lease) {
     return new LockQueueCall<>(
-            queue,
+            through,
             hub,
             new LockQueueCall.Options(lease, ByteString.EMPTY, false, KvError.LOCK_LOST),
             grant -> grant)

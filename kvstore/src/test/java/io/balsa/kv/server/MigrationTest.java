@@ -10,6 +10,8 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseLeasesRequest;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
@@ -38,6 +40,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Moves a running cluster to a standby cluster while clients write. */
 @Timeout(180)
 final class MigrationTest {
+  /** A lease that is granted again after the snapshot, with another TTL. */
+  private static final long REUSED_LEASE = 7;
+
   @TempDir private Path dir;
 
   @Test
@@ -62,9 +67,13 @@ final class MigrationTest {
     try {
       AuthClient source = new AuthClient(channel);
       long snapshotRevision = fill(source);
+      grant(source, REUSED_LEASE, 600);
       Path file = dir.resolve("snapshot.db");
       Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + sourceUrl);
-      long lease = grant(source);
+      var unusedRevocation =
+          source.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(REUSED_LEASE).build());
+      grant(source, REUSED_LEASE, 3600);
+      long lease = grant(source, 0, 3600);
       var unused =
           source.kv().put(put("leased", "after the snapshot").toBuilder().setLease(lease).build());
 
@@ -137,6 +146,8 @@ final class MigrationTest {
                 .stream()
                 .map(status -> status.getID())
                 .toList());
+    LeaseTimeToLiveRequest reused = LeaseTimeToLiveRequest.newBuilder().setID(REUSED_LEASE).build();
+    assertThat(target.lease().leaseTimeToLive(reused).getGrantedTTL()).isEqualTo(3600);
 
     long next = target.put("key", "written to the new cluster");
     assertThat(next).isEqualTo(from + 2 + acknowledged + 1);
@@ -182,7 +193,7 @@ final class MigrationTest {
 
   /** Returns the last revision. */
   private static long fill(AuthClient source) {
-    grant(source);
+    grant(source, 0, 3600);
     for (int i = 0; i < 40; i++) {
       var unused = source.kv().put(put("key" + i % 7, "value" + i));
     }
@@ -194,11 +205,11 @@ final class MigrationTest {
         .getRevision();
   }
 
-  private static long grant(AuthClient client) {
+  private static long grant(AuthClient client, long id, long ttlSeconds) {
     return client
         .lease()
         .withWaitForReady()
-        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build())
+        .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build())
         .getID();
   }
 

@@ -122,7 +122,7 @@ public class AlarmRulesTest {
     assertThat(kv.compact(2)).isEqualTo(KvError.CORRUPT_CLUSTER);
     assertThat(kv.grant(2, 60)).isEqualTo(KvError.CORRUPT_CLUSTER);
     assertThat(kv.refused(revoke())).isEqualTo(KvError.CORRUPT_CLUSTER);
-    LeaseExpire expire = LeaseExpire.newBuilder().addIds(1).setTerm(kv.term).build();
+    LeaseExpire expire = LeaseExpire.newBuilder().addLeases(kv.seen(1)).setTerm(kv.term).build();
     assertThat(kv.refused(KvCommand.newBuilder().setLeaseExpire(expire)))
         .isEqualTo(KvError.CORRUPT_CLUSTER);
     assertThat(kv.value("a")).isEqualTo("1");

@@ -122,7 +122,8 @@ class AuthRulesTest {
     assertThat(
             kv.apply(
                 KvCommand.newBuilder()
-                    .setLeaseExpire(LeaseExpire.newBuilder().addIds(7).setTerm(kv.term))))
+                    .setLeaseExpire(
+                        LeaseExpire.newBuilder().addLeases(kv.seen(7)).setTerm(kv.term))))
         .isInstanceOf(CommandDone.class);
     assertThat(kv.get("u/a", 0).getVersion()).isZero();
   }

@@ -19,8 +19,10 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.EntryId;
 import java.time.Duration;
@@ -166,6 +168,12 @@ public final class KvFixture implements AutoCloseable {
             + "="
             + event.getKv().getValue().toStringUtf8()
             + prev;
+  }
+
+  /** Names the current incarnation of a lease. */
+  SeenLease.Builder seen(long id) {
+    long grantIndex = machine.leases().lookup(id).map(LeaseRecord::grantIndex).orElse(0L);
+    return SeenLease.newBuilder().setId(id).setGrantIndex(grantIndex);
   }
 
   @Override

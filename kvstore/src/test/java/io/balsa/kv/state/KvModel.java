@@ -10,7 +10,6 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.DeleteRangeResponse;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeResponse;
@@ -26,6 +25,7 @@ import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -59,7 +59,7 @@ final class KvModel {
   }
 
   /** Applies a command and returns its response or its error. */
-  Object apply(KvCommand command, long term) {
+  Object apply(KvCommand command, long term, long index) {
     begin();
     try {
       return switch (command.getBodyCase()) {
@@ -80,7 +80,7 @@ final class KvModel {
         }
         case COMPACTION -> compact(command.getCompaction().getRevision());
         case AUTO_COMPACTION -> compact(command.getAutoCompaction().getRevision());
-        case LEASE_GRANT -> grant(command.getLeaseGrant());
+        case LEASE_GRANT -> grant(command.getLeaseGrant(), index);
         case LEASE_REVOKE -> {
           refuseIf(!leases.containsKey(command.getLeaseRevoke().getID()), KvError.LEASE_NOT_FOUND);
           end(command.getLeaseRevoke().getID());
@@ -88,7 +88,9 @@ final class KvModel {
         }
         case LEASE_EXPIRE -> {
           if (command.getLeaseExpire().getTerm() == term) {
-            command.getLeaseExpire().getIdsList().forEach(this::end);
+            command.getLeaseExpire().getLeasesList().stream()
+                .filter(this::isCurrent)
+                .forEach(seen -> end(seen.getId()));
           }
           yield CommandDone.newBuilder().setHeader(header()).build();
         }
@@ -117,9 +119,9 @@ final class KvModel {
     }
   }
 
-  private Message grant(LeaseGrantRequest request) {
+  private Message grant(LeaseGrantRequest request, long index) {
     refuseIf(leases.containsKey(request.getID()), KvError.LEASE_EXISTS);
-    leases.put(request.getID(), new LeaseRecord(request.getID(), request.getTTL(), 0));
+    leases.put(request.getID(), new LeaseRecord(request.getID(), request.getTTL(), 0, index));
     return LeaseGrantResponse.newBuilder()
         .setHeader(header())
         .setID(request.getID())
@@ -127,12 +129,26 @@ final class KvModel {
         .build();
   }
 
+  /** Returns 0 for an unknown lease. */
+  long grantIndex(long id) {
+    LeaseRecord lease = leases.get(id);
+    return lease == null ? 0 : lease.grantIndex();
+  }
+
+  private boolean isCurrent(SeenLease seen) {
+    return seen.getGrantIndex() == grantIndex(seen.getId());
+  }
+
   private Message checkpoint(LeaseRemainders remainders, long term) {
     boolean counts = remainders.getTerm() == term;
-    for (var point : counts ? remainders.getCheckpointsList() : List.<LeaseCheckpoint>of()) {
-      leases.computeIfPresent(
-          point.getID(),
-          (id, old) -> new LeaseRecord(id, old.grantedTtlSeconds(), point.getRemainingTTL()));
+    for (SeenLease point : remainders.getLeasesList()) {
+      if (counts && isCurrent(point)) {
+        leases.computeIfPresent(
+            point.getId(),
+            (id, old) ->
+                new LeaseRecord(
+                    id, old.grantedTtlSeconds(), point.getRemainingTtl(), old.grantIndex()));
+      }
     }
     return CommandDone.newBuilder().setHeader(header()).build();
   }

@@ -4,12 +4,12 @@ import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.model.KvError;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class LeaseRulesTest {
     assertThat(((LeaseGrantResponse) kv.grant(7, 60)).getTTL()).isEqualTo(60);
     assertThat(kv.grant(7, 60)).isEqualTo(KvError.LEASE_EXISTS);
     assertThat(kv.grant(8, 9_000_000_001L)).isEqualTo(KvError.LEASE_TTL_TOO_LARGE);
-    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(7, 60, 0));
+    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(7, 60, 0, 1));
   }
 
   @Test
@@ -97,7 +97,7 @@ class LeaseRulesTest {
   void expiryOfDeposedLeaderIsIgnored() {
     kv.grant(1, 60);
     kv.put("a", "1", 1);
-    LeaseExpire.Builder expire = LeaseExpire.newBuilder().addIds(1).setTerm(kv.term);
+    LeaseExpire.Builder expire = LeaseExpire.newBuilder().addLeases(kv.seen(1)).setTerm(kv.term);
     kv.term++;
     kv.apply(KvCommand.newBuilder().setLeaseExpire(expire));
     assertThat(kv.value("a")).isEqualTo("1");
@@ -107,38 +107,34 @@ class LeaseRulesTest {
   @Test
   void checkpointSetsRemainingTtl() {
     kv.grant(1, 60);
-    LeaseCheckpoint.Builder point = LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(20);
-    LeaseCheckpoint.Builder unknown = LeaseCheckpoint.newBuilder().setID(2).setRemainingTTL(20);
+    SeenLease.Builder point = kv.seen(1).setRemainingTtl(20);
+    SeenLease.Builder unknown = kv.seen(2).setRemainingTtl(20);
     kv.apply(
         KvCommand.newBuilder()
             .setLeaseCheckpoint(
-                LeaseRemainders.newBuilder()
-                    .setTerm(kv.term)
-                    .addCheckpoints(unknown)
-                    .addCheckpoints(point)));
-    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 20));
+                LeaseRemainders.newBuilder().setTerm(kv.term).addLeases(unknown).addLeases(point)));
+    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 20, 1));
     assertThat(kv.machine.leases().all().get(0).effectiveTtlSeconds()).isEqualTo(20);
   }
 
   @Test
   void checkpointOfDeposedLeaderIsIgnored() {
     kv.grant(1, 60);
-    LeaseCheckpoint.Builder point = LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(20);
-    LeaseRemainders.Builder stale =
-        LeaseRemainders.newBuilder().setTerm(kv.term).addCheckpoints(point);
+    SeenLease.Builder point = kv.seen(1).setRemainingTtl(20);
+    LeaseRemainders.Builder stale = LeaseRemainders.newBuilder().setTerm(kv.term).addLeases(point);
     kv.term++;
     kv.apply(KvCommand.newBuilder().setLeaseCheckpoint(stale));
-    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 0));
+    assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 0, 1));
   }
 
   private static KvCommand.Builder revoke(long id) {
     return KvCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id));
   }
 
-  private static KvCommand.Builder expire(long term, long... ids) {
+  private KvCommand.Builder expire(long term, long... ids) {
     LeaseExpire.Builder expire = LeaseExpire.newBuilder().setTerm(term);
     for (long id : ids) {
-      expire.addIds(id);
+      expire.addLeases(kv.seen(id));
     }
     return KvCommand.newBuilder().setLeaseExpire(expire);
   }

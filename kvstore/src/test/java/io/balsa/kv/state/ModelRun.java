@@ -93,9 +93,10 @@ final class ModelRun implements ApplyListener {
 
   private Entry nextEntry() {
     term += random.below(20) == 0 ? 1 : 0;
-    KvCommand.Builder command = random.command(model.revision, model.compacted, term);
+    KvCommand.Builder command =
+        random.command(model.revision, model.compacted, term, model::grantIndex);
     Bytes encoded = CommandCodec.encode(command);
-    outcomes.add(model.apply(command.build(), term));
+    outcomes.add(model.apply(command.build(), term, log.size() + 1));
     Entry entry = Entry.command(new EntryId(term, log.size() + 1), encoded);
     log.add(entry);
     return entry;

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -15,9 +14,11 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
 import io.balsa.kv.proto.command.MemberRemoved;
+import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.VersionRow;
 import java.util.List;
 import java.util.Random;
+import java.util.function.LongUnaryOperator;
 
 /** Random commands and reads from a seed, with few distinct keys, unusual bytes, and some invalid requests. */
 final class RandomCommands {
@@ -48,7 +49,8 @@ final class RandomCommands {
     this.random = new Random(seed);
   }
 
-  KvCommand.Builder command(long revision, long compacted, long term) {
+  KvCommand.Builder command(
+      long revision, long compacted, long term, LongUnaryOperator grantIndex) {
     KvCommand.Builder command = KvCommand.newBuilder();
     int dice = random.nextInt(100);
     if (dice < 40) {
@@ -68,15 +70,23 @@ final class RandomCommands {
       return command.setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease()));
     } else if (dice < 96) {
       LeaseExpire.Builder expire = LeaseExpire.newBuilder().setTerm(term - random.nextInt(2));
-      return command.setLeaseExpire(expire.addIds(lease()).addIds(lease()));
+      return command.setLeaseExpire(expire.addLeases(seen(grantIndex)).addLeases(seen(grantIndex)));
     } else if (dice < 98) {
-      LeaseCheckpoint.Builder point = LeaseCheckpoint.newBuilder().setID(lease());
+      SeenLease.Builder point = seen(grantIndex);
       return command.setLeaseCheckpoint(
           LeaseRemainders.newBuilder()
               .setTerm(term - random.nextInt(2))
-              .addCheckpoints(point.setRemainingTTL(random.nextInt(50))));
+              .addLeases(point.setRemainingTtl(random.nextInt(50))));
     }
     return command.setMemberRemoved(MemberRemoved.newBuilder().setId(random.nextInt(3)));
+  }
+
+  /** Names an earlier incarnation in one of four cases. */
+  private SeenLease.Builder seen(LongUnaryOperator grantIndex) {
+    long id = lease();
+    return SeenLease.newBuilder()
+        .setId(id)
+        .setGrantIndex(grantIndex.applyAsLong(id) - (random.nextInt(4) == 0 ? 1 : 0));
   }
 
   private long lease() {

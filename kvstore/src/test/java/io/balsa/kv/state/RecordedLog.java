@@ -21,9 +21,10 @@ final class RecordedLog {
     long term = 1;
     for (int i = 1; i <= commands; i++) {
       term += random.below(50) == 0 ? 1 : 0;
-      KvCommand.Builder command = random.command(model.revision, model.compacted, term);
+      KvCommand.Builder command =
+          random.command(model.revision, model.compacted, term, model::grantIndex);
       Bytes encoded = CommandCodec.encode(command);
-      outcomes.add(model.apply(command.build(), term));
+      outcomes.add(model.apply(command.build(), term, i));
       entries.add(Entry.command(new EntryId(term, i), encoded));
     }
   }

@@ -89,7 +89,11 @@ public final class SimulatedKv implements StateMachine<KvResult> {
     public Bytes command(SplittableRandom random, long number) {
       KvCommand.Builder command =
           new RandomCommands(random.nextLong())
-              .command(number / NUMBERS_PER_REVISION, 0, random.nextLong(1, TERMS));
+              .command(
+                  number / NUMBERS_PER_REVISION,
+                  0,
+                  random.nextLong(1, TERMS),
+                  lease -> random.nextLong(number + 1));
       UnknownFieldSet.Field mark = UnknownFieldSet.Field.newBuilder().addVarint(number).build();
       return CommandCodec.encode(
           command.setUnknownFields(

@@ -99,9 +99,34 @@ final class StandbyRulesTest {
     assertThat(followed(FollowedChanges.newBuilder().setPromoteAt(3)))
         .isEqualTo(KvError.FUTURE_REVISION);
     assertThat(followed(FollowedChanges.newBuilder().setPromoteAt(2))).isEqualTo(2L);
-    assertThat(machine.leases().all()).containsExactly(new LeaseRecord(7, 60, 0));
+    assertThat(machine.leases().all())
+        .containsExactly(new LeaseRecord(7, 60, 0, machine.lastApplied().index()));
     assertThat(apply(put)).isNotInstanceOf(KvError.class);
     assertThat(follow(revision(4, 2, 3))).isEqualTo(KvError.NOT_STANDBY);
+  }
+
+  /** A call that has timed out can reach the log after the calls that repeat it. */
+  @Test
+  void delayedRevocationSparesLeaseWithKeys() {
+    FollowedRevision.Builder attach = revision(2, 2, 1).toBuilder();
+    attach.getEventsBuilder(0).getKvBuilder().setLease(7);
+    followed(
+        FollowedChanges.newBuilder()
+            .addGrantedLeases(Lease.newBuilder().setID(7).setTTL(60))
+            .addGrantedLeases(Lease.newBuilder().setID(8).setTTL(60))
+            .addRevisions(attach));
+    followed(FollowedChanges.newBuilder().addRevokedLeases(7).addRevokedLeases(8));
+    assertThat(machine.leases().all()).extracting(LeaseRecord::id).containsExactly(7L);
+  }
+
+  @Test
+  void delayedUsersDoNotReplaceNewerOnes() {
+    for (long revision : new long[] {9, 5}) {
+      FollowedChanges.Builder changes = FollowedChanges.newBuilder();
+      changes.getAuthBuilder().getSettingsBuilder().setRevision(revision);
+      followed(changes);
+    }
+    assertThat(machine.auth().revision()).isEqualTo(9);
   }
 
   /** Otherwise, the history of a long migration would fill the store. */

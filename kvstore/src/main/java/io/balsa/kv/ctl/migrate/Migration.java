@@ -138,7 +138,7 @@ public final class Migration {
     if (session.copyAuth()) {
       say("Copied the users and roles, which have changed since the snapshot");
     }
-    session.copyLeases();
+    session.copyLeases(true);
     boolean isEqual = session.compareData();
     reportComparison(isEqual, session.applied());
     if (confirmation.isPresent()) {
@@ -149,7 +149,7 @@ public final class Migration {
     long start = System.nanoTime();
     long last = session.blockSource();
     session.followTo(last);
-    session.copyLeases();
+    session.copyLeases(false);
     if (session.copyAuth()) { // The alarm doesn't block changes of users.
       say("Copied the users and roles again, which have changed in the meantime");
     }

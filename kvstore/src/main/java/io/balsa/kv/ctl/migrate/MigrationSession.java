@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 
 /** Applies the changes of the source to the standby cluster, as long as the connections to both last. */
 final class MigrationSession implements AutoCloseable {
@@ -141,17 +140,22 @@ final class MigrationSession implements AutoCloseable {
     return true;
   }
 
-  /** Copies grants and revocations of leases, which a watch doesn't report. */
-  void copyLeases() throws IOException {
+  /**
+   * Copies grants and revocations of leases, which a watch doesn't report.
+   *
+   * @param comparesTtls whether to compare the TTLs of the leases that both clusters have, whose ids may have been granted again.
+   *     Takes two calls for each lease
+   */
+  void copyLeases(boolean comparesTtls) throws IOException {
     Set<Long> theirs = source.leases();
     Set<Long> ours = standby.leases();
     FollowedChanges.Builder changes = FollowedChanges.newBuilder();
-    Set<Long> missing = new TreeSet<>(theirs);
-    missing.removeAll(ours);
-    for (long id : missing) {
-      Optional<Long> ttl = source.grantedTtl(id);
-      ttl.ifPresent(
-          seconds -> changes.addGrantedLeases(Lease.newBuilder().setID(id).setTTL(seconds)));
+    for (long id : theirs) {
+      boolean isKnown = ours.contains(id);
+      Optional<Long> ttl = isKnown && !comparesTtls ? Optional.empty() : source.grantedTtl(id);
+      if (ttl.isPresent() && !(isKnown && ttl.equals(standby.grantedTtl(id)))) {
+        changes.addGrantedLeases(Lease.newBuilder().setID(id).setTTL(ttl.get()));
+      }
     }
     ours.removeAll(theirs);
     changes.addAllRevokedLeases(ours);

@@ -91,9 +91,10 @@ public final class LeaseTable {
 
   public static void store(WritableRows rows, LeaseRecord lease) {
     byte[] row =
-        ByteBuffer.allocate(2 * Long.BYTES)
+        ByteBuffer.allocate(3 * Long.BYTES)
             .putLong(lease.grantedTtlSeconds())
             .putLong(lease.remainingTtlSeconds())
+            .putLong(lease.grantIndex())
             .array();
     rows.put(Tables.lease(lease.id()), row);
   }
@@ -116,6 +117,21 @@ public final class LeaseTable {
     }
   }
 
+  /**
+   * Changes the number of lock calls that claim a key. A key has one claim when it is attached to a lease.
+   *
+   * @return the new number; -1 if the key isn't attached to the lease
+   */
+  public static long addClaims(WritableRows rows, long id, ByteString key, int change) {
+    byte[] row = rows.get(Tables.attached(id, key));
+    if (row == null) {
+      return -1;
+    }
+    long claims = (row.length == 0 ? 1 : ByteBuffer.wrap(row).getLong()) + change;
+    rows.put(Tables.attached(id, key), ByteBuffer.allocate(Long.BYTES).putLong(claims).array());
+    return claims;
+  }
+
   /** Decodes the cursor's current row, which must be one of {@link Tables#allLeases}. */
   public static LeaseRecord decode(StoreCursor cursor) {
     return decode(Tables.id(cursor.key()), cursor.value());
@@ -123,6 +139,6 @@ public final class LeaseTable {
 
   private static LeaseRecord decode(long id, byte[] row) {
     ByteBuffer in = ByteBuffer.wrap(row);
-    return new LeaseRecord(id, in.getLong(), in.getLong());
+    return new LeaseRecord(id, in.getLong(), in.getLong(), in.getLong());
   }
 }
