@@ -5,7 +5,6 @@ import com.google.protobuf.Message;
 import io.balsa.kv.maintenance.LeadershipMover;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.KvError;
-import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
@@ -82,12 +81,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   /** Fails unless this member leads and the caller has the root role. */
   CompletableFuture<MoveLeaderResponse> moveLeaderLocally(
       MoveLeaderRequest request, @Nullable Caller caller) {
-    try {
-      context.requireRoot(caller);
-    } catch (KvException denied) {
-      return CompletableFuture.failedFuture(denied);
-    }
-    return LeadershipMover.to(new MemberId(request.getTargetID()), context.router().replica());
+    return LeadershipMover.to(new MemberId(request.getTargetID()), context, caller);
   }
 
   @Override

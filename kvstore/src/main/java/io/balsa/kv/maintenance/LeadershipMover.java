@@ -4,11 +4,14 @@ import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.MoveLeaderResponse;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.Replica;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +21,23 @@ public final class LeadershipMover {
 
   private LeadershipMover() {}
 
-  /** Returns a future that completes when the target is the leader. As in etcd, the response has no header. */
-  public static CompletableFuture<MoveLeaderResponse> to(MemberId target, Replica replica) {
+  /**
+   * Returns a future that completes when the target is the leader. Fails unless this member leads and the caller has the
+   * root role. As in etcd, the response has no header.
+   */
+  public static CompletableFuture<MoveLeaderResponse> to(
+      MemberId target, MemberContext member, @Nullable Caller caller) {
+    // Even the leader may not have applied a change of users that another member has acknowledged.
+    CompletableFuture<Void> barrier =
+        member.state().auth().enabled() && member.replica().status().isLeader()
+            ? member.router().readBarrier()
+            : CompletableFuture.completedFuture(null);
+    return barrier
+        .thenRun(() -> member.requireRoot(caller))
+        .thenCompose(permitted -> transfer(target, member.replica()));
+  }
+
+  private static CompletableFuture<MoveLeaderResponse> transfer(MemberId target, Replica replica) {
     NodeStatus status = replica.status();
     NodeId node = target.toNodeId();
     if (!status.isLeader()) {

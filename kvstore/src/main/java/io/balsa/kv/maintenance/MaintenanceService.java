@@ -35,15 +35,14 @@ import io.balsa.raft.NodeStatus;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 
 /** The Maintenance service of the etcd v3 API. Handlers run on gRPC's event loops and don't block. */
 public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase
     implements AutoCloseable {
+  private final MemberContext member;
   private final RequestRouter router;
   private final KvStateMachine state;
   private final QuotaEnforcer quota;
-  private final BooleanSupplier isLearner;
   private final DowngradeValidator downgrades;
   private final SnapshotStreams snapshots;
 
@@ -51,10 +50,10 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final ReadPool hashes = new ReadPool("kv-hash", 1);
 
   public MaintenanceService(MemberContext member, QuotaEnforcer quota) {
+    this.member = member;
     this.router = member.router();
     this.state = member.state();
     this.quota = quota;
-    this.isLearner = member::isLearner;
     this.snapshots = new SnapshotStreams(state, member.members());
     this.downgrades = new DowngradeValidator(router, state);
   }
@@ -79,7 +78,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             .setRaftTerm(node.term())
             .setRaftIndex(node.commitIndex())
             .setRaftAppliedIndex(node.appliedIndex())
-            .setIsLearner(isLearner.getAsBoolean())
+            .setIsLearner(member.isLearner())
             .setDowngradeInfo(state.downgrade());
     node.leader()
         .ifPresentOrElse(
@@ -178,7 +177,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
     MemberId target = new MemberId(request.getTargetID());
-    UnaryReply.send(observer, LeadershipMover.to(target, router.replica()));
+    UnaryReply.send(observer, LeadershipMover.to(target, member, CallerContext.caller()));
   }
 
   private ResponseHeader.Builder header() {

@@ -15,6 +15,7 @@ import io.balsa.kv.proto.AuthUserDeleteRequest;
 import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
+import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.StatusRequest;
@@ -359,10 +360,22 @@ final class AccessTableTest {
   }
 
   @Test
-  void memberThatMayBeBehindCreatesNoWatch() throws Exception {
+  void memberThatMayBeBehindNeitherCreatesWatchesNorMovesLeadership() throws Exception {
     start(2, Loss.USER_DELETED);
-    cluster.stop(1);
-    assertThat(new RawCall(client, WATCH).send(CREATE_WATCH).next())
+    int leader = cluster.leader();
+    AuthClient admin = new AuthClient(cluster.member(leader).channel()).withToken(token);
+    long self = admin.maintenance().status(StatusRequest.getDefaultInstance()).getLeader();
+    MoveLeaderRequest stay = MoveLeaderRequest.newBuilder().setTargetID(self).build();
+    cluster.stop(1 - leader);
+    List<RawCall> calls =
+        List.of(
+            new RawCall(admin, "etcdserverpb.Maintenance/MoveLeader").send(stay).halfClose(),
+            new RawCall(admin, "balsa.kv.Admin/MoveLeader").send(stay).halfClose());
+    RawCall watch = new RawCall(admin, WATCH).send(CREATE_WATCH);
+    for (RawCall call : calls) {
+      assertThat(call.next()).isInstanceOf(Status.class);
+    }
+    assertThat(watch.next())
         .isInstanceOfSatisfying(
             Status.class,
             status -> assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE));
