@@ -228,8 +228,8 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void sendAnswer(ChannelHandlerContext context, QuestionAnswer answer) {
+    // Until the answer is written, the connection still counts as a query and keeps its deadline.
     if (state == State.ANSWERING) {
-      enter(State.DONE);
       context
           .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.QUESTION_ANSWER, answer))
           .addListener(ChannelFutureListener.CLOSE);

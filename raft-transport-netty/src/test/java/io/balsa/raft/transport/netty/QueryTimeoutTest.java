@@ -8,7 +8,11 @@ import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -80,6 +84,24 @@ final class QueryTimeoutTest {
   @Test
   void connectionIsClosedAfterAnswerTimeout() {
     EmbeddedChannel channel = ask();
+    pass(channel, UnknownPeerHandler.ANSWER_TIMEOUT);
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void connectionIsClosedIfTheAnswerIsNeverRead() {
+    EmbeddedChannel channel = ask();
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void write(ChannelHandlerContext context, Object data, ChannelPromise never) {
+                ReferenceCountUtil.release(data);
+              }
+            });
+    answers.get(0).complete(Bytes.utf8("checksum"));
+    channel.runPendingTasks();
     pass(channel, UnknownPeerHandler.ANSWER_TIMEOUT);
     assertThat(channel.isOpen()).isFalse();
   }

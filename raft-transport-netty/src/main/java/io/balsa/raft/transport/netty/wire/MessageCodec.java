@@ -45,11 +45,14 @@ public final class MessageCodec {
 
   /** Decodes the body of a {@link FrameType#MESSAGES} frame, which must not be modified: the messages refer to it. */
   public static List<GroupMessage> decode(byte[] body) throws WireFormatException {
-    WireBatch batch = parse(body);
+    WireBatch batch = parse(body, true);
     if (batch.getMessagesCount() == 0) {
       throw new WireFormatException("a batch contains no messages");
     }
-    return decode(batch);
+    // A cached entry that refers to the frame would keep the entries of other groups in memory.
+    long group = batch.getMessages(0).getGroup();
+    boolean isOfOneGroup = batch.getMessagesList().stream().allMatch(m -> m.getGroup() == group);
+    return decode(isOfOneGroup ? batch : parse(body, false));
   }
 
   public static List<GroupMessage> decode(WireBatch batch) throws WireFormatException {
@@ -61,10 +64,10 @@ public final class MessageCodec {
     return messages;
   }
 
-  private static WireBatch parse(byte[] body) throws WireFormatException {
+  private static WireBatch parse(byte[] body, boolean refersToBody) throws WireFormatException {
     ByteString bytes = UnsafeByteOperations.unsafeWrap(body);
     CodedInputStream in = bytes.newCodedInput();
-    in.enableAliasing(true);
+    in.enableAliasing(refersToBody);
     try {
       WireBatch batch = WireBatch.parser().parseFrom(in);
       in.checkLastTagWas(0);

@@ -45,6 +45,19 @@ final class MessageCodecTest {
     }
   }
 
+  /** Otherwise, a small cached entry would keep the large entries of other groups in memory. */
+  @Test
+  void messagesOfDifferentGroupsDoNotReferToTheirFrame() throws WireFormatException {
+    Message proposal = new Message.ProposeRequest(2, 7, List.of(Bytes.utf8("x".repeat(5000))));
+    List<GroupMessage> sent =
+        List.of(
+            new GroupMessage(GroupId.of(1), proposal), new GroupMessage(GroupId.of(2), proposal));
+    byte[] body = body(sent);
+    List<GroupMessage> received = MessageCodec.decode(body);
+    Arrays.fill(body, (byte) 0);
+    assertThat(received.equals(sent)).isTrue();
+  }
+
   /** The golden sample predates these fields. */
   @Test
   void laterFieldsSurviveRoundTrip() throws WireFormatException {
