@@ -101,7 +101,7 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
   }
 
   public long blockCacheBytes() {
-    return Math.min(128 * MIB, heapBytes / 3);
+    return Math.max(4 * MIB, Math.min(128 * MIB, (heapBytes - 32 * MIB) / 3));
   }
 
   /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */

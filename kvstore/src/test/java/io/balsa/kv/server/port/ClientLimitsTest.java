@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.http.HttpRoutes;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
@@ -119,6 +120,14 @@ final class ClientLimitsTest {
 
   private long rejected(Reason reason) {
     return rejections.counts().getOrDefault(reason, 0L);
+  }
+
+  @Test
+  void allPortsTogetherUseOnlyTheirFileDescriptors() {
+    ClientLimits few =
+        ClientLimits.of(MemoryPlan.DEFAULT, 256, limits.memory(), limits.pacer(), MIB);
+    assertThat(few.connections().connectionsMax()).isEqualTo(224);
+    assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
   }
 
   @Test

@@ -146,7 +146,7 @@ final class LogAppender {
   private void ensureBuffer(long moreBytes) {
     if (buffer.remaining() < moreBytes) {
       long needed = buffer.position() + moreBytes;
-      int capacity = Math.toIntExact(Math.max(needed, 2L * buffer.capacity()));
+      int capacity = Math.toIntExact(needed + needed / 4);
       buffer = ByteBuffer.allocateDirect(capacity).put(buffer.flip());
     }
   }
