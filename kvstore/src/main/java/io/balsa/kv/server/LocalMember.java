@@ -112,6 +112,7 @@ final class LocalMember {
     resources.add("the state", state::close);
     NodeReplica replica = createReplica();
     KnownMembers known = directory.knownMembers();
+    resources.add("the file of known members", known::close);
     replica.addListener(known::update);
     this.members = new ClusterMembers(self.member(), known.list(), replica);
     RequestRouter router =

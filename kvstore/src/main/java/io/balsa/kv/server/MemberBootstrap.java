@@ -28,12 +28,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Determines the identity of a member that has no data yet and either bootstraps a cluster or joins an existing one.
  * Compares the flags with the member lists of the other members, and uses the same rules and error texts as etcd.
- * Blocks for a few seconds, or until discovery has found all initial members.
+ * Blocks for ten seconds at most, or until discovery has found all initial members.
  */
 final class MemberBootstrap {
   private static final Logger log = LoggerFactory.getLogger(MemberBootstrap.class);
 
-  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(3);
+  /** As in etcd. On a busy machine, the first connection of a new process alone can take seconds. */
+  private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
 
   /** The timeout for queries to the members of a new cluster; short, because most of them aren't running yet. */
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * The file {@code members}: a recent membership, which tells a member where to find the others while it can't read its
  * log. It may be outdated or missing, and no decision depends on it. Thread-safe.
  */
-public final class KnownMembers {
+public final class KnownMembers implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KnownMembers.class);
   private static final String FILE = "members";
 
@@ -27,6 +27,8 @@ public final class KnownMembers {
 
   /** The content of the file, or else the members of the identity. */
   private Membership known;
+
+  private boolean isClosed;
 
   public KnownMembers(Disk disk, Path dir, MemberIdentity self) {
     this.disk = disk;
@@ -45,7 +47,8 @@ public final class KnownMembers {
   /** Stores the newest membership in the log, if it is committed and contains this member. Blocks; logs a failure. */
   public synchronized void update(NodeStatus status) {
     Membership committed = status.committedMembership();
-    if (committed.equals(known)
+    if (isClosed
+        || committed.equals(known)
         || !committed.equals(status.membership())
         || !containsSelf(committed)) {
       return;
@@ -60,6 +63,12 @@ public final class KnownMembers {
       log.warn(
           "can't write {}; a repair may not find new members: {}", dir.resolve(FILE), e.toString());
     }
+  }
+
+  /** Waits for a write in progress, and prevents further ones. Call it before the directory is unlocked. */
+  @Override
+  public synchronized void close() {
+    isClosed = true;
   }
 
   private Optional<Membership> read() {
