@@ -9,9 +9,7 @@ import io.balsa.examples.bench.micro.MicroCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
 import io.balsa.examples.bench.recovery.RecoveryCommand;
 import io.balsa.examples.bench.recovery.RestoreCommand;
-import io.balsa.examples.process.ErrorPrinter;
-import java.io.PrintWriter;
-import picocli.CommandLine;
+import io.balsa.examples.process.Commands;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
@@ -46,20 +44,9 @@ import picocli.CommandLine.HelpCommand;
       "docs/benchmarks.md explains the figures."
     })
 public final class BenchMain {
-  private BenchMain() {}
+  BenchMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new BenchMain());
-    line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setExecutionExceptionHandler(new ErrorPrinter());
-    return line;
+    Commands.executeAndExit(new BenchMain(), args);
   }
 }

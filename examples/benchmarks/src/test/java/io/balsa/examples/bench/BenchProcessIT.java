@@ -3,6 +3,7 @@ package io.balsa.examples.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +24,9 @@ class BenchProcessIT {
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 
-    int status = BenchMain.execute(new PrintWriter(help), new PrintWriter(help), command, "--help");
+    int status =
+        Commands.execute(
+            new BenchMain(), new PrintWriter(help), new PrintWriter(help), command, "--help");
 
     assertThat(status).isZero();
     assertThat(help.toString()).contains("Figures", "--json", "--quick");
@@ -94,8 +97,12 @@ class BenchProcessIT {
     StringWriter output = new StringWriter();
 
     int status =
-        BenchMain.execute(
-            new PrintWriter(output), new PrintWriter(output), "raft", "--systems=paxos");
+        Commands.execute(
+            new BenchMain(),
+            new PrintWriter(output),
+            new PrintWriter(output),
+            "raft",
+            "--systems=paxos");
 
     assertThat(status).isEqualTo(1);
     assertThat(output.toString()).contains("unknown system paxos").contains("sofajraft");
@@ -106,8 +113,13 @@ class BenchProcessIT {
     StringWriter output = new StringWriter();
 
     int status =
-        BenchMain.execute(
-            new PrintWriter(output), new PrintWriter(output), "log", "--quick", "--dir=/dev/null");
+        Commands.execute(
+            new BenchMain(),
+            new PrintWriter(output),
+            new PrintWriter(output),
+            "log",
+            "--quick",
+            "--dir=/dev/null");
 
     assertThat(status).isEqualTo(1);
     assertThat(output.toString()).contains("bench: ").contains("/dev/null").doesNotContain("\tat ");
@@ -119,7 +131,8 @@ class BenchProcessIT {
     int unusedPort = FreePorts.take(1).get(0);
 
     int status =
-        BenchMain.execute(
+        Commands.execute(
+            new BenchMain(),
             new PrintWriter(output),
             new PrintWriter(output),
             "kv",

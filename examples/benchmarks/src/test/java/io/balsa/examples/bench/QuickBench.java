@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.balsa.examples.process.Commands;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -27,7 +28,11 @@ final class QuickBench {
     StringWriter err = new StringWriter();
 
     int status =
-        BenchMain.execute(new PrintWriter(out), new PrintWriter(err), line.toArray(String[]::new));
+        Commands.execute(
+            new BenchMain(),
+            new PrintWriter(out),
+            new PrintWriter(err),
+            line.toArray(String[]::new));
 
     assertThat(status).as("%s%s", out, err).isZero();
     return Files.readAllLines(json).stream()

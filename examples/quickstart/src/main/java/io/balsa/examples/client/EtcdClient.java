@@ -1,5 +1,6 @@
 package io.balsa.examples.client;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.HashKVRequest;
@@ -27,14 +28,12 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -89,11 +88,10 @@ public final class EtcdClient implements AutoCloseable {
     return timed(KVGrpc.newBlockingStub(channel)).put(request);
   }
 
-  /** Puts asynchronously. If the call fails, the future fails with {@link io.grpc.StatusRuntimeException}. */
-  public CompletableFuture<PutResponse> putAsync(String key, String value) {
-    var response = new FutureObserver<PutResponse>();
-    timed(KVGrpc.newStub(channel)).put(putRequest(key, value).build(), response);
-    return response.future();
+  /** Puts asynchronously. Runs the action on a thread of gRPC if the put is acknowledged. */
+  public void putAsync(String key, String value, Runnable onAcknowledged) {
+    var response = timed(KVGrpc.newFutureStub(channel)).put(putRequest(key, value).build());
+    var unused = Futures.whenAllSucceed(response).run(onAcknowledged, Runnable::run);
   }
 
   public static PutRequest.Builder putRequest(String key, String value) {
@@ -210,7 +208,7 @@ public final class EtcdClient implements AutoCloseable {
             .setRangeEnd(prefixEnd(prefix))
             .setPrevKv(true)
             .build();
-    return WatchFeed.open(WatchGrpc.newStub(channel), create, timeout);
+    return new WatchFeed(WatchGrpc.newBlockingV2Stub(channel), create, timeout);
   }
 
   @Override
@@ -227,27 +225,5 @@ public final class EtcdClient implements AutoCloseable {
 
   private <S extends AbstractStub<S>> S timed(S stub) {
     return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  /** Completes a future with the response of a unary call. */
-  private record FutureObserver<T>(CompletableFuture<T> future) implements StreamObserver<T> {
-    FutureObserver() {
-      this(new CompletableFuture<>());
-    }
-
-    @Override
-    public void onNext(T value) {
-      future.complete(value);
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      future.completeExceptionally(error);
-    }
-
-    @Override
-    public void onCompleted() {
-      future.completeExceptionally(new IllegalStateException("the call ended without a response"));
-    }
   }
 }

@@ -5,7 +5,6 @@ import io.balsa.examples.process.ClusterSpec;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.FreePorts;
 import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Launcher;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
 import io.balsa.examples.process.Startup;
@@ -66,8 +65,7 @@ final class AddCommand implements Callable<Integer> {
   }
 
   private static void start(StateFile file, ClusterState state, MemberSpec newMember) {
-    Launcher launcher = new Launcher(Installation.find().server());
-    ProcessRef process = ProcessRef.of(launcher.start(state.spec(), newMember));
+    ProcessRef process = Installation.find().start(state.spec(), newMember);
     file.write(state.with(newMember, process));
     Startup.awaitHealthy(newMember, process);
   }
@@ -88,11 +86,7 @@ final class AddCommand implements Callable<Integer> {
   }
 
   private static void requireFreePortsAndNoData(MemberSpec newMember) {
-    for (int port : new int[] {newMember.clientPort(), newMember.peerPort()}) {
-      if (!FreePorts.isFree(port)) {
-        throw new ExampleException("port " + port + " is in use");
-      }
-    }
+    FreePorts.require(newMember.ports(), "stop the programs that use them");
     if (Files.exists(newMember.dataDir())) {
       throw new ExampleException(
           newMember.dataDir() + " contains data of a former member; delete the directory first");

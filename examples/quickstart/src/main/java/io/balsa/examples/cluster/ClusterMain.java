@@ -1,10 +1,9 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 
@@ -39,17 +38,11 @@ public final class ClusterMain {
   private ClusterMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(nameServerFlags(args)));
+    Commands.executeAndExit(new ClusterMain(), nameServerFlags(args));
   }
 
   static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(nameServerFlags(args));
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new ClusterMain());
-    line.setExecutionExceptionHandler(new ErrorPrinter());
-    return line;
+    return Commands.execute(new ClusterMain(), out, err, nameServerFlags(args));
   }
 
   /** Turns the arguments after {@code --} into {@code --server-flag} options, so that picocli doesn't parse them. */

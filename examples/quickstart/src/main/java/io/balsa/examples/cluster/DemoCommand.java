@@ -8,7 +8,6 @@ import io.balsa.examples.process.LocalCluster;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /** {@code cluster demo}. */
@@ -28,12 +27,7 @@ final class DemoCommand implements Callable<Integer> {
     Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
     narrator.say("Balsa: a cluster of three server processes");
     try (LocalCluster cluster = LocalCluster.startTemporary(home, MEMBERS, List.of())) {
-      narrator.step(
-          "start",
-          "%s",
-          cluster.members().stream()
-              .map(member -> member.name() + " on " + member.endpoint())
-              .collect(Collectors.joining(", ")));
+      narrator.step("start", "%s", cluster.spec().describe());
       try (Demo demo = new Demo(cluster, narrator)) {
         demo.run();
       } catch (ExampleException | StatusRuntimeException | IllegalStateException e) {

@@ -2,7 +2,6 @@ package io.balsa.examples.cluster;
 
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Launcher;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
 import io.balsa.examples.process.Startup;
@@ -20,8 +19,7 @@ final class StartCommand extends MemberCommand {
     if (state.isRunning(member)) {
       throw new ExampleException(member.name() + " is already running");
     }
-    Launcher launcher = new Launcher(Installation.find().server());
-    ProcessRef process = ProcessRef.of(launcher.start(state.spec(), member));
+    ProcessRef process = Installation.find().start(state.spec(), member);
     file.write(state.with(member, process));
     Startup.awaitHealthy(member, process);
     return "started (pid " + process.pid() + ")";

@@ -1,34 +1,48 @@
 package io.balsa.examples.cluster;
 
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonParseException;
 import io.balsa.examples.process.ClusterSpec;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
+import io.balsa.examples.process.Trees;
 import java.io.IOException;
-import java.io.StringReader;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The file that records a cluster's members and processes. A lock file prevents concurrent changes. */
 final class StateFile implements AutoCloseable {
-  private static final String FILE = "cluster.properties";
+  private static final String FILE = "cluster.json";
   private static final String LOCK = "cluster.lock";
+  private static final Gson GSON =
+      new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
+
+  /** The content of the file. */
+  private record Stored(List<StoredMember> members, List<String> flags) {}
+
+  /** @param started when the member's latest process started; null if there was none */
+  private record StoredMember(
+      String name,
+      int clientPort,
+      int peerPort,
+      boolean joins,
+      long pid,
+      @Nullable String started) {}
 
   private final Path dir;
   private final FileChannel lock;
@@ -40,19 +54,7 @@ final class StateFile implements AutoCloseable {
 
   /** Locks the directory, creating it if necessary. */
   static StateFile lock(Path dir) {
-    try {
-      Files.createDirectories(dir);
-      FileChannel channel =
-          FileChannel.open(dir.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-      FileLock held = channel.tryLock();
-      if (held == null) {
-        channel.close();
-        throw new ExampleException("another command is using " + dir);
-      }
-      return new StateFile(dir, channel);
-    } catch (IOException e) {
-      throw new ExampleException("can't use " + dir + ": " + e, e);
-    }
+    return new StateFile(dir, Trees.lock(dir, LOCK, "another command is using " + dir));
   }
 
   /** Locks the directory of an existing cluster. */
@@ -69,15 +71,14 @@ final class StateFile implements AutoCloseable {
   }
 
   static Optional<ClusterState> read(Path dir) {
-    Properties properties = new Properties();
     try {
-      properties.load(new StringReader(Files.readString(dir.resolve(FILE))));
+      return Optional.of(
+          decode(dir, GSON.fromJson(Files.readString(dir.resolve(FILE)), Stored.class)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (IOException | JsonParseException e) {
+      throw new ExampleException("can't read " + dir.resolve(FILE) + ": " + e, e);
     }
-    return Optional.of(new Reader(dir, properties).state());
   }
 
   ClusterState state() {
@@ -88,7 +89,7 @@ final class StateFile implements AutoCloseable {
   void write(ClusterState state) {
     try {
       Path next = dir.resolve(FILE + ".new");
-      Files.writeString(next, print(state));
+      Files.writeString(next, GSON.toJson(encode(state)));
       Files.move(next, dir.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -117,82 +118,40 @@ final class StateFile implements AutoCloseable {
     }
   }
 
-  private static String print(ClusterState state) throws IOException {
-    Properties properties = new Properties();
-    List<String> flags = state.spec().flags();
-    for (int i = 0; i < flags.size(); i++) {
-      properties.setProperty(String.format("flag.%03d", i), flags.get(i));
-    }
+  private static Stored encode(ClusterState state) {
+    List<StoredMember> members = new ArrayList<>();
     for (MemberSpec member : state.spec().members()) {
-      String prefix = "member." + member.name() + ".";
-      properties.setProperty(prefix + "client-port", Integer.toString(member.clientPort()));
-      properties.setProperty(prefix + "peer-port", Integer.toString(member.peerPort()));
-      if (member.joins()) {
-        properties.setProperty(prefix + "joins", "true");
-      }
-      state
-          .process(member)
-          .ifPresent(
-              process -> {
-                properties.setProperty(prefix + "pid", Long.toString(process.pid()));
-                properties.setProperty(prefix + "started", process.started().toString());
-              });
+      Optional<ProcessRef> process = state.process(member);
+      members.add(
+          new StoredMember(
+              member.name(),
+              member.clientPort(),
+              member.peerPort(),
+              member.joins(),
+              process.map(ProcessRef::pid).orElse(0L),
+              process.map(known -> known.started().toString()).orElse(null)));
     }
-    StringWriter text = new StringWriter();
-    properties.store(text, null);
-    // The class Properties writes a comment with the date, and the keys in no stable order.
-    return text.toString()
-        .lines()
-        .filter(line -> !line.startsWith("#"))
-        .sorted()
-        .collect(Collectors.joining("\n", "", "\n"));
+    return new Stored(members, state.spec().flags());
   }
 
-  /** Parses the properties. */
-  private record Reader(Path dir, Properties properties) {
-
-    ClusterState state() {
-      List<MemberSpec> members = new ArrayList<>();
-      Map<String, ProcessRef> processes = new TreeMap<>();
-      for (String name : names()) {
-        int clientPort = Integer.parseInt(value(name, "client-port"));
-        int peerPort = Integer.parseInt(value(name, "peer-port"));
-        boolean joins = properties.containsKey(key(name, "joins"));
-        members.add(new MemberSpec(name, clientPort, peerPort, dir.resolve(name), joins, false));
-        if (properties.containsKey(key(name, "pid"))) {
-          long pid = Long.parseLong(value(name, "pid"));
-          processes.put(name, new ProcessRef(pid, Instant.parse(value(name, "started"))));
-        }
+  private static ClusterState decode(Path dir, Stored stored) {
+    List<MemberSpec> members = new ArrayList<>();
+    Map<String, ProcessRef> processes = new TreeMap<>();
+    for (StoredMember member : stored.members()) {
+      String name = member.name();
+      members.add(
+          new MemberSpec(
+              name,
+              member.clientPort(),
+              member.peerPort(),
+              dir.resolve(name),
+              member.joins(),
+              false));
+      if (member.started() != null) {
+        processes.put(name, new ProcessRef(member.pid(), Instant.parse(member.started())));
       }
-      return new ClusterState(new ClusterSpec(members, flags()), processes);
     }
-
-    private List<String> names() {
-      return properties.stringPropertyNames().stream()
-          .filter(key -> key.endsWith(".client-port"))
-          .map(key -> key.substring("member.".length(), key.length() - ".client-port".length()))
-          .sorted()
-          .toList();
-    }
-
-    private List<String> flags() {
-      return properties.stringPropertyNames().stream()
-          .filter(key -> key.startsWith("flag."))
-          .sorted()
-          .map(properties::getProperty)
-          .toList();
-    }
-
-    private String value(String name, String field) {
-      String value = properties.getProperty(key(name, field));
-      if (value == null) {
-        throw new ExampleException(dir.resolve(FILE) + " has no " + key(name, field));
-      }
-      return value;
-    }
-
-    private static String key(String name, String field) {
-      return "member." + name + "." + field;
-    }
+    members.sort(Comparator.comparing(MemberSpec::name));
+    return new ClusterState(new ClusterSpec(members, stored.flags()), processes);
   }
 }

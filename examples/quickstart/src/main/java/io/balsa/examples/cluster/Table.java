@@ -1,5 +1,6 @@
 package io.balsa.examples.cluster;
 
+import io.balsa.kv.ctl.output.Output;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,8 +10,6 @@ import java.util.stream.Collectors;
 
 /** A table, printed in columns or as a JSON array of objects. Not thread-safe. */
 final class Table {
-  private static final String GAP = "  ";
-
   private final List<String> headings;
   private final List<List<Object>> rows = new ArrayList<>();
 
@@ -37,23 +36,10 @@ final class Table {
   }
 
   private void printColumns(PrintWriter out) {
-    List<Object> titles =
-        List.copyOf(headings.stream().map(h -> h.toUpperCase(Locale.ROOT)).toList());
-    List<List<Object>> lines = new ArrayList<>();
-    lines.add(titles);
-    lines.addAll(rows);
-    for (List<Object> line : lines) {
-      StringBuilder text = new StringBuilder();
-      for (int column = 0; column < line.size(); column++) {
-        String cell = cell(line.get(column));
-        text.append(cell).append(" ".repeat(width(lines, column) - cell.length())).append(GAP);
-      }
-      out.println(text.toString().stripTrailing());
-    }
-  }
-
-  private static int width(List<List<Object>> lines, int column) {
-    return lines.stream().mapToInt(line -> cell(line.get(column)).length()).max().orElse(0);
+    List<List<String>> lines = new ArrayList<>();
+    lines.add(headings.stream().map(heading -> heading.toUpperCase(Locale.ROOT)).toList());
+    rows.forEach(row -> lines.add(row.stream().map(Table::cell).toList()));
+    Output.columns(out, lines);
   }
 
   private static String cell(Object value) {
@@ -74,7 +60,7 @@ final class Table {
   private String jsonObject(List<Object> row) {
     List<String> fields = new ArrayList<>();
     for (int column = 0; column < row.size(); column++) {
-      fields.add(jsonText(headings.get(column)) + ": " + jsonValue(row.get(column)));
+      fields.add(Output.json(headings.get(column)) + ": " + jsonValue(row.get(column)));
     }
     return "{" + String.join(", ", fields) + "}";
   }
@@ -83,22 +69,6 @@ final class Table {
     if (value instanceof Optional<?> optional) {
       return optional.map(Table::jsonValue).orElse("null");
     }
-    return value instanceof Number || value instanceof Boolean
-        ? value.toString()
-        : jsonText(value.toString());
-  }
-
-  private static String jsonText(String text) {
-    StringBuilder json = new StringBuilder("\"");
-    for (char c : text.toCharArray()) {
-      if (c == '"' || c == '\\') {
-        json.append('\\').append(c);
-      } else if (c < ' ') {
-        json.append(String.format("\\u%04x", (int) c));
-      } else {
-        json.append(c);
-      }
-    }
-    return json.append('"').toString();
+    return Output.json(value);
   }
 }

@@ -4,7 +4,6 @@ import io.balsa.examples.process.ClusterSpec;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.FreePorts;
 import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Launcher;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
 import io.balsa.examples.process.Startup;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,18 +71,20 @@ final class UpCommand implements Callable<Integer> {
       Optional<ClusterState> existing = StateFile.read(dir.path());
       existing.ifPresent(this::requireStopped);
       ClusterSpec spec = existing.map(this::restart).orElseGet(this::create);
-      requireFreePorts(spec);
-      ClusterState state = start(file, spec, new Launcher(home.server()));
+      FreePorts.require(
+          spec.members().stream().flatMap(member -> member.ports().stream()).toList(),
+          "choose another --base-port");
+      ClusterState state = start(file, spec, home);
       print(state);
       return 0;
     }
   }
 
   /** Starts all members. Records each process immediately, so that {@code cluster down} can stop it later. */
-  private ClusterState start(StateFile file, ClusterSpec spec, Launcher launcher) {
+  private ClusterState start(StateFile file, ClusterSpec spec, Installation home) {
     ClusterState state = new ClusterState(spec, Map.of());
     for (MemberSpec member : spec.members()) {
-      state = state.with(member, ProcessRef.of(launcher.start(spec, member)));
+      state = state.with(member, home.start(spec, member));
       file.write(state);
     }
     try {
@@ -130,19 +130,6 @@ final class UpCommand implements Callable<Integer> {
     int port = basePort == null ? BASE_PORT : basePort;
     Path path = dir.path();
     return ClusterSpec.numbered(path, members, port, flags);
-  }
-
-  private static void requireFreePorts(ClusterSpec spec) {
-    List<String> inUse =
-        spec.members().stream()
-            .flatMap(member -> Stream.of(member.clientPort(), member.peerPort()))
-            .filter(port -> !FreePorts.isFree(port))
-            .map(String::valueOf)
-            .toList();
-    if (!inUse.isEmpty()) {
-      throw new ExampleException(
-          "ports in use: " + String.join(", ", inUse) + "; choose another --base-port");
-    }
   }
 
   private void print(ClusterState state) {

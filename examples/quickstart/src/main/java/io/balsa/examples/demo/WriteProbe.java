@@ -5,11 +5,7 @@ import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Measures when a cluster accepts writes again. Sends a new write to the next member every few milliseconds, without
@@ -24,7 +20,7 @@ final class WriteProbe {
 
   private final List<EtcdClient> clients;
   private final CompletableFuture<Acknowledged> first = new CompletableFuture<>();
-  private int writes; // Accessed only by the pacing thread.
+  private int writes;
 
   WriteProbe(List<EtcdClient> clients) {
     this.clients = clients;
@@ -32,22 +28,15 @@ final class WriteProbe {
 
   /** Sends writes until one is acknowledged, and returns that write. */
   Acknowledged firstAcknowledged() {
-    ScheduledExecutorService pacer = Executors.newSingleThreadScheduledExecutor();
-    try {
-      var ticks = pacer.scheduleAtFixedRate(this::write, 0, PERIOD.toNanos(), TimeUnit.NANOSECONDS);
-      Acknowledged acknowledged = first.get(DEADLINE.toNanos(), TimeUnit.NANOSECONDS);
-      ticks.cancel(false);
-      return acknowledged;
-    } catch (TimeoutException e) {
-      throw new ExampleException("no write was acknowledged within " + DEADLINE, e);
-    } catch (ExecutionException e) {
-      throw new AssertionError("the future never fails", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
-    } finally {
-      pacer.shutdownNow();
+    long start = System.nanoTime();
+    while (!first.isDone()) {
+      if (System.nanoTime() - start > DEADLINE.toNanos()) {
+        throw new ExampleException("no write was acknowledged within " + DEADLINE);
+      }
+      write();
+      LockSupport.parkNanos(PERIOD.toNanos());
     }
+    return first.join();
   }
 
   private void write() {
@@ -55,9 +44,7 @@ final class WriteProbe {
     client.reconnect();
     String key = String.format("failover/%05d", writes++);
     String value = "written during failover";
-    client
-        .putAsync(key, value)
-        .thenAccept(response -> first.complete(new Acknowledged(key, value, System.nanoTime())))
-        .exceptionally(failure -> null);
+    client.putAsync(
+        key, value, () -> first.complete(new Acknowledged(key, value, System.nanoTime())));
   }
 }

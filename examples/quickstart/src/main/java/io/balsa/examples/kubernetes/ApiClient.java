@@ -1,6 +1,6 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.examples.process.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -42,12 +42,10 @@ final class ApiClient {
   private Optional<HttpResponse<String>> send(String url) {
     HttpRequest request = HttpRequest.newBuilder(URI.create(url)).timeout(TIMEOUT).build();
     try {
-      return Optional.of(http.send(request, HttpResponse.BodyHandlers.ofString()));
+      return Optional.of(
+          Await.result(() -> http.send(request, HttpResponse.BodyHandlers.ofString())));
     } catch (IOException e) {
       return Optional.empty(); // The program isn't listening yet.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     }
   }
 

@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
 final class BackgroundProgram {
   private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
   private static final Duration READY_DEADLINE = Duration.ofMinutes(5);
-  private static final long CHECK_MILLIS = 200;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
   private static final long REPORT_MILLIS = 10_000;
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(20);
 
@@ -67,7 +67,7 @@ final class BackgroundProgram {
     long start = System.nanoTime();
     long reportAfter = REPORT_MILLIS;
     while (!ready.getAsBoolean()) {
-      if (hasExitedWithin(CHECK_MILLIS)) {
+      if (process().awaitExit(CHECK_INTERVAL)) {
         throw new ExampleException(name + " exited" + LogTail.print(name, log));
       }
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
@@ -84,19 +84,6 @@ final class BackgroundProgram {
             "waiting for %s (%d s): %s%n", name, millis / 1000, LogTail.latestMessage(log));
         reportAfter += REPORT_MILLIS;
       }
-    }
-  }
-
-  private boolean hasExitedWithin(long millis) {
-    Process current;
-    synchronized (this) {
-      current = process;
-    }
-    try {
-      return current.waitFor(millis, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     }
   }
 

@@ -24,35 +24,29 @@ final class CommandLines {
 
   List<String> member(MemberSpec member) {
     Identity own = keys.member();
-    return List.of(
-        server.toString(),
-        "--name=" + member.name(),
-        "--data-dir=" + member.dataDir(),
-        "--listen-client-urls=" + ControlPlaneSpec.clientUrl(member),
-        "--advertise-client-urls=" + ControlPlaneSpec.clientUrl(member),
-        "--listen-peer-urls=" + ControlPlaneSpec.peerUrl(member),
-        "--initial-advertise-peer-urls=" + ControlPlaneSpec.peerUrl(member),
-        "--listen-metrics-urls=" + ControlPlaneSpec.metricsUrl(member),
-        "--initial-cluster=" + spec.initialCluster(),
-        "--watch-progress-notify-interval=5s", // as in clusters of kubeadm
-        "--auto-compaction-mode=periodic",
-        "--auto-compaction-retention=5m",
-        "--cert-file=" + own.certificate(),
-        "--key-file=" + own.key(),
-        "--client-cert-auth",
-        "--trusted-ca-file=" + keys.storeAuthority().certificate(),
-        "--peer-cert-file=" + own.certificate(),
-        "--peer-key-file=" + own.key(),
-        "--peer-client-cert-auth",
-        "--peer-trusted-ca-file=" + keys.storeAuthority().certificate(),
-        "--peer-cert-allowed-cn=" + ControlPlaneKeys.MEMBER);
+    List<String> flags =
+        List.of(
+            "--listen-metrics-urls=" + ControlPlaneSpec.metricsUrl(member),
+            "--watch-progress-notify-interval=5s", // as in clusters of kubeadm
+            "--auto-compaction-mode=periodic",
+            "--auto-compaction-retention=5m",
+            "--cert-file=" + own.certificate(),
+            "--key-file=" + own.key(),
+            "--client-cert-auth",
+            "--trusted-ca-file=" + keys.storeAuthority().certificate(),
+            "--peer-cert-file=" + own.certificate(),
+            "--peer-key-file=" + own.key(),
+            "--peer-client-cert-auth",
+            "--peer-trusted-ca-file=" + keys.storeAuthority().certificate(),
+            "--peer-cert-allowed-cn=" + ControlPlaneKeys.MEMBER);
+    return spec.store().withTls(flags).command(server, member);
   }
 
   /** @param store the configuration whose members the API server uses */
   List<String> apiServer(ControlPlaneSpec store) {
     List<String> command = new ArrayList<>();
     command.add(programs.get(KubernetesPrograms.API_SERVER).toString());
-    command.add("--etcd-servers=" + store.clientUrls());
+    command.add("--etcd-servers=" + store.store().clientUrls());
     command.add("--etcd-cafile=" + keys.storeAuthority().certificate());
     command.add("--etcd-certfile=" + keys.storeClient().certificate());
     command.add("--etcd-keyfile=" + keys.storeClient().key());

@@ -73,15 +73,7 @@ final class ControlPlane implements AutoCloseable {
   }
 
   static void requireFreePorts(ControlPlaneSpec spec) {
-    String inUse =
-        spec.ports().stream()
-            .filter(port -> !FreePorts.isFree(port))
-            .map(String::valueOf)
-            .collect(Collectors.joining(", "));
-    if (!inUse.isEmpty()) {
-      throw new ExampleException(
-          "ports in use: " + inUse + "; stop the programs that use them, or choose another --port");
-    }
+    FreePorts.require(spec.ports(), "stop the programs that use them, or choose another --port");
   }
 
   /** The members of a store keep their ports, because they know each other's addresses. */
@@ -89,8 +81,8 @@ final class ControlPlane implements AutoCloseable {
     Path record = spec.storeDir().resolve("members");
     try {
       if (Files.notExists(record)) {
-        Files.writeString(record, spec.initialCluster());
-      } else if (!Files.readString(record).equals(spec.initialCluster())) {
+        Files.writeString(record, spec.store().initialCluster());
+      } else if (!Files.readString(record).equals(spec.store().initialCluster())) {
         throw new ExampleException(
             String.format(
                 "%s contains the data of a store with the members %s: use the same --members and"
@@ -104,23 +96,19 @@ final class ControlPlane implements AutoCloseable {
 
   private void startStore(Narrator narrator) {
     startMembers(spec, commands, newGroup());
-    StoreUsers.create(spec.store().get(0), keys.storeAuthority().forGrpc(keys.storeRoot()));
-    narrator.step(
-        "store",
-        "%s",
-        spec.store().stream()
-            .map(member -> member.name() + " on " + member.endpoint())
-            .collect(Collectors.joining(", ")));
+    StoreUsers.create(
+        spec.store().members().get(0), keys.storeAuthority().forGrpc(keys.storeRoot()));
+    narrator.step("store", "%s", spec.store().describe());
   }
 
   private List<BackgroundProgram> startMembers(
       ControlPlaneSpec store, CommandLines lines, List<BackgroundProgram> group) {
-    for (MemberSpec member : store.store()) {
+    for (MemberSpec member : store.store().members()) {
       Trees.create(member.dir());
       launch(group, member.name(), lines.member(member), member.logFile());
     }
     for (int i = 0; i < group.size(); i++) {
-      MemberSpec member = store.store().get(i);
+      MemberSpec member = store.store().members().get(i);
       group.get(i).awaitReady(() -> isHealthy(member));
     }
     return group;
@@ -257,7 +245,7 @@ final class ControlPlane implements AutoCloseable {
 
   /** Returns the leader of the store, if a member reports to be it. */
   Optional<MemberSpec> storeLeader() {
-    return spec.store().stream()
+    return spec.store().members().stream()
         .filter(
             member ->
                 api.get(ControlPlaneSpec.metricsUrl(member) + "/metrics")

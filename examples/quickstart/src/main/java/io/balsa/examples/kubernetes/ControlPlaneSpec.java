@@ -5,7 +5,6 @@ import io.balsa.examples.process.FreePorts;
 import io.balsa.examples.process.MemberSpec;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,9 +36,10 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
     }
   }
 
-  /** Returns the members of the store, whose client ports are 10 apart. */
-  List<MemberSpec> store() {
-    return ClusterSpec.numbered(storeDir(), members, port + STORE_OFFSET, List.of()).members();
+  /** Returns the store, whose client ports are 10 apart. It needs the flags for its certificates. */
+  ClusterSpec store() {
+    return ClusterSpec.numbered(storeDir(), members, port + STORE_OFFSET, List.of())
+        .withTls(List.of());
   }
 
   Path storeDir() {
@@ -70,19 +70,6 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
     return port + 3;
   }
 
-  static String clientUrl(MemberSpec member) {
-    return "https://" + member.endpoint();
-  }
-
-  /** Returns the URLs of the store's members, separated by commas. */
-  String clientUrls() {
-    return store().stream().map(ControlPlaneSpec::clientUrl).collect(Collectors.joining(","));
-  }
-
-  static String peerUrl(MemberSpec member) {
-    return "https://" + MemberSpec.HOST + ":" + member.peerPort();
-  }
-
   /** Returns the URL of the member's metrics and health, which are served without TLS. */
   static String metricsUrl(MemberSpec member) {
     return "http://" + MemberSpec.HOST + ":" + metricsPort(member);
@@ -92,18 +79,12 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
     return member.peerPort() + 1;
   }
 
-  /** Returns the value of {@code --initial-cluster}. */
-  String initialCluster() {
-    return store().stream()
-        .map(member -> member.name() + "=" + peerUrl(member))
-        .collect(Collectors.joining(","));
-  }
-
   /** Returns all ports on which a program listens. */
   List<Integer> ports() {
     return Stream.concat(
             IntStream.rangeClosed(port, kwokPort()).boxed(),
-            store().stream().flatMap(m -> Stream.of(m.clientPort(), m.peerPort(), metricsPort(m))))
+            store().members().stream()
+                .flatMap(m -> Stream.of(m.clientPort(), m.peerPort(), metricsPort(m))))
         .toList();
   }
 }

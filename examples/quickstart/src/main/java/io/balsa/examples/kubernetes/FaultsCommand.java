@@ -22,7 +22,6 @@ import picocli.CommandLine.Command;
 final class FaultsCommand implements Callable<Integer> {
   private static final Duration PAUSE = Duration.ofSeconds(15);
   private static final Duration CALM = Duration.ofSeconds(5);
-  private static final Duration CONTROLLER_DEADLINE = Duration.ofMinutes(2);
   private static final String DEPLOYMENT = "deployment/web";
 
   private int replicas = 1;
@@ -76,16 +75,7 @@ final class FaultsCommand implements Callable<Integer> {
   /** Returns the time until the controllers have created another pod for the deployment. */
   private Duration controllerReaction(ControlPlane plane) {
     long start = System.nanoTime();
-    String expected = Integer.toString(++replicas);
-    plane.kubectl().run("scale", DEPLOYMENT, "--replicas=" + expected);
-    Await.until(
-        "the controllers have scaled a deployment to " + expected,
-        CONTROLLER_DEADLINE,
-        () ->
-            plane
-                .kubectl()
-                .run("get", DEPLOYMENT, "--output=jsonpath={.status.replicas}")
-                .equals(expected));
+    plane.kubectl().scale(DEPLOYMENT, ++replicas);
     return Duration.ofNanos(System.nanoTime() - start);
   }
 }

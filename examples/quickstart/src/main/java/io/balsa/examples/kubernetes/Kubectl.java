@@ -1,15 +1,17 @@
 package io.balsa.examples.kubernetes;
 
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
+import io.balsa.examples.process.Programs;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Runs {@code kubectl} as the administrator of a control plane. Thread-safe. */
 final class Kubectl {
+  static final Duration CONTROLLER_DEADLINE = Duration.ofMinutes(2);
+
   private final Path program;
   private final ControlPlaneSpec spec;
 
@@ -32,29 +34,24 @@ final class Kubectl {
     return runWithInput(manifest, "apply", "--server-side", "-f", "-");
   }
 
+  /** Changes the number of a deployment's replicas, and waits until the controllers have created the pods. */
+  void scale(String deployment, int replicas) {
+    run("scale", deployment, "--replicas=" + replicas);
+    Await.until(
+        "the controllers have scaled " + deployment + " to " + replicas,
+        CONTROLLER_DEADLINE,
+        () ->
+            run("get", deployment, "--output=jsonpath={.status.replicas}")
+                .equals(Integer.toString(replicas)));
+  }
+
   /** Like {@link #run}, with a text for the standard input. */
   String runWithInput(String input, String... arguments) {
     List<String> command = new ArrayList<>(List.of(program.toString()));
     command.addAll(List.of(arguments));
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().put("KUBECONFIG", spec.kubeconfig().toString());
     builder.environment().put("KUBECACHEDIR", spec.dir().resolve("kubectl-cache").toString());
-    try {
-      Process process = builder.start();
-      try (OutputStream in = process.getOutputStream()) {
-        in.write(input.getBytes(StandardCharsets.UTF_8));
-      }
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      if (process.waitFor() != 0) {
-        throw new ExampleException("kubectl " + String.join(" ", arguments) + ": " + output);
-      }
-      return output;
-    } catch (IOException e) {
-      throw new ExampleException("can't run " + program + ": " + e, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
-    }
+    return Programs.run(builder, input).strip();
   }
 }

@@ -1,20 +1,17 @@
 package io.balsa.examples.kubernetes;
 
 import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.ErrorPrinter;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.Installation;
 import io.balsa.examples.process.Trees;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -89,9 +86,7 @@ public final class KubernetesMain implements Callable<Integer> {
   private KubernetesMain() {}
 
   public static void main(String[] args) {
-    CommandLine line = new CommandLine(new KubernetesMain());
-    line.setExecutionExceptionHandler(new ErrorPrinter());
-    System.exit(line.execute(args));
+    Commands.executeAndExit(new KubernetesMain(), args);
   }
 
   @Override
@@ -100,7 +95,8 @@ public final class KubernetesMain implements Callable<Integer> {
     KubernetesPrograms programs = KubernetesPrograms.find();
     ControlPlaneSpec spec = new ControlPlaneSpec(dir(), port, members, nodes, apiServerFlags);
     Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
-    try (FileChannel unused = lock(spec.dir())) {
+    try (FileChannel unused =
+        Trees.lock(spec.dir(), "lock", "another control plane is running in " + spec.dir())) {
       ControlPlane.requireFreePorts(spec);
       if (fresh) {
         Trees.delete(spec.storeDir());
@@ -120,23 +116,6 @@ public final class KubernetesMain implements Callable<Integer> {
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> System.out.println("Stopping all programs")));
     new CountDownLatch(1).await();
-  }
-
-  /** Prevents that two control planes use the same directory. */
-  private static FileChannel lock(Path dir) {
-    Trees.create(dir);
-    try {
-      FileChannel channel =
-          FileChannel.open(
-              dir.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-      if (channel.tryLock() == null) {
-        channel.close();
-        throw new ExampleException("another control plane is running in " + dir);
-      }
-      return channel;
-    } catch (IOException e) {
-      throw new ExampleException("can't use " + dir + ": " + e, e);
-    }
   }
 
   private void validate() {

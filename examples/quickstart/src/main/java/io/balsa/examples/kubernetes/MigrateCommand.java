@@ -30,7 +30,6 @@ import picocli.CommandLine.Command;
 final class MigrateCommand implements Callable<Integer> {
   private static final List<String> CONTROLLERS =
       List.of(KubernetesPrograms.CONTROLLER_MANAGER, KubernetesPrograms.SCHEDULER);
-  private static final Duration CONTROLLER_DEADLINE = Duration.ofMinutes(2);
 
   /** The time for errors to appear after the controllers have reacted. */
   private static final Duration CALM = Duration.ofSeconds(10);
@@ -131,7 +130,7 @@ final class MigrateCommand implements Callable<Integer> {
     plane.kubectl().run("create", "deployment", "scaled", "--image=app");
     Await.until(
         "all pods exist",
-        CONTROLLER_DEADLINE,
+        Kubectl.CONTROLLER_DEADLINE,
         () -> pods(plane) == DEPLOYMENTS * REPLICAS + scaled);
     narrator.step(
         "objects",
@@ -167,7 +166,7 @@ final class MigrateCommand implements Callable<Integer> {
     long start = System.nanoTime();
     action.run();
     long interruption = (System.nanoTime() - start) / 1_000_000;
-    awaitControllers(plane);
+    plane.kubectl().scale("deployment/scaled", ++scaled);
     Await.pause(CALM);
     TreeSet<String> errors = new TreeSet<>();
     for (String controller : CONTROLLERS) {
@@ -185,28 +184,13 @@ final class MigrateCommand implements Callable<Integer> {
     return errors;
   }
 
-  /** Waits until the controllers have created another pod. */
-  private void awaitControllers(ControlPlane plane) {
-    String expected = Integer.toString(++scaled);
-    plane.kubectl().run("scale", "deployment/scaled", "--replicas=" + expected);
-    Await.until(
-        "the controllers have scaled a deployment",
-        CONTROLLER_DEADLINE,
-        () ->
-            plane
-                .kubectl()
-                .run("get", "deployment/scaled", "--output=jsonpath={.status.replicas}")
-                .equals(expected));
-  }
-
   private void startStandby(ControlPlane plane, ControlPlaneSpec target, Installation balsa) {
     Path snapshot = plane.spec().dir().resolve("snapshot.db");
     List<String> save = new ArrayList<>(List.of("snapshot", "save", snapshot.toString()));
-    save.add("--endpoints=" + plane.spec().clientUrls());
+    save.add("--endpoints=" + plane.spec().store().clientUrls());
     save.addAll(certificates(plane));
     var unused = Programs.run(balsa.tool(), save);
-    SnapshotRestore.run(
-        balsa.tool(), snapshot, target.store(), ControlPlaneSpec::peerUrl, "--standby");
+    SnapshotRestore.run(balsa.tool(), snapshot, target.store(), "--standby");
     plane.startOtherStore(target, balsa);
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
   }
@@ -215,8 +199,8 @@ final class MigrateCommand implements Callable<Integer> {
   private FinishingMigration finish(
       ControlPlane plane, ControlPlaneSpec target, Installation balsa) {
     List<String> options = new ArrayList<>();
-    options.add("--from=" + plane.spec().clientUrls());
-    options.add("--endpoints=" + target.clientUrls());
+    options.add("--from=" + plane.spec().store().clientUrls());
+    options.add("--endpoints=" + target.store().clientUrls());
     options.addAll(certificates(plane));
     return FinishingMigration.start(
         balsa.tool(), options, line -> narrator.step("balsactl", "%s", line));

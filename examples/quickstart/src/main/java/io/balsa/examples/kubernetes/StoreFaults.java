@@ -21,7 +21,7 @@ final class StoreFaults {
 
   /** Restarts one member after the other with SIGTERM. */
   static void restartAll(ControlPlane plane) {
-    for (MemberSpec member : plane.spec().store()) {
+    for (MemberSpec member : plane.spec().store().members()) {
       ProcessRef process = plane.program(member.name()).process();
       process.terminate();
       awaitRestart(plane, member, process);

@@ -1,15 +1,37 @@
 package io.balsa.examples.process;
 
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Polls conditions that depend on other processes. */
+/** Waits for other processes and threads. An interrupt ends every wait with an {@link ExampleException}. */
 public final class Await {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private Await() {}
+
+  /** A call that waits, and may also throw {@code E}. */
+  @FunctionalInterface
+  public interface Blocking<T, E extends Exception> {
+    T call() throws InterruptedException, E;
+  }
+
+  /** Returns the result of the call. */
+  public static <T, E extends Exception> T result(Blocking<T, E> call) throws E {
+    try {
+      return call.call();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ExampleException("interrupted", e);
+    }
+  }
+
+  /** Returns whether the latch opened before the deadline. */
+  public static boolean opens(CountDownLatch latch, Duration deadline) {
+    return result(() -> latch.await(deadline.toNanos(), TimeUnit.NANOSECONDS));
+  }
 
   /** Returns whether the condition held before the deadline. */
   public static boolean holds(Duration deadline, BooleanSupplier condition) {

@@ -4,7 +4,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The configuration of a cluster: its members, ordered by name, and the user's server flags. Immutable. */
 public record ClusterSpec(List<MemberSpec> members, List<String> flags) {
@@ -37,9 +39,11 @@ public record ClusterSpec(List<MemberSpec> members, List<String> flags) {
     return new ClusterSpec(members, flags);
   }
 
-  /** Returns the cluster with members that encrypt all connections. */
-  ClusterSpec withTls() {
-    return new ClusterSpec(members.stream().map(MemberSpec::withTls).toList(), flags);
+  /** Returns the cluster with members that encrypt all connections, with the certificates that these flags name. */
+  public ClusterSpec withTls(List<String> certificateFlags) {
+    return new ClusterSpec(
+        members.stream().map(MemberSpec::withTls).toList(),
+        Stream.concat(certificateFlags.stream(), flags.stream()).toList());
   }
 
   public Optional<MemberSpec> member(String name) {
@@ -60,6 +64,11 @@ public record ClusterSpec(List<MemberSpec> members, List<String> flags) {
 
   /** Returns the server's command line for a member. */
   public List<String> command(Path server, MemberSpec member) {
+    return command(server, member, MemberSpec::peerUrl);
+  }
+
+  /** @param peerUrl returns the URL at which the other members reach a member, for example through a proxy */
+  List<String> command(Path server, MemberSpec member, Function<MemberSpec, String> peerUrl) {
     List<String> command = new ArrayList<>();
     command.add(server.toString());
     command.add("--name=" + member.name());
@@ -67,20 +76,33 @@ public record ClusterSpec(List<MemberSpec> members, List<String> flags) {
     command.add("--listen-client-urls=" + member.clientUrl());
     command.add("--advertise-client-urls=" + member.clientUrl());
     command.add("--listen-peer-urls=" + member.peerUrl());
-    command.add("--initial-advertise-peer-urls=" + member.peerUrl());
-    command.add("--initial-cluster=" + initialCluster());
+    command.add("--initial-advertise-peer-urls=" + peerUrl.apply(member));
+    command.add("--initial-cluster=" + initialCluster(peerUrl));
     command.add("--initial-cluster-state=" + (member.joins() ? "existing" : "new"));
-    if (member.tls()) {
-      command.add("--auto-tls");
-      command.add("--peer-auto-tls");
-    }
     command.addAll(flags);
     return command;
   }
 
-  private String initialCluster() {
+  /** Returns the value of {@code --initial-cluster}. */
+  public String initialCluster() {
+    return initialCluster(MemberSpec::peerUrl);
+  }
+
+  private String initialCluster(Function<MemberSpec, String> peerUrl) {
     return members.stream()
-        .map(member -> member.name() + "=" + member.peerUrl())
+        .map(member -> member.name() + "=" + peerUrl.apply(member))
         .collect(Collectors.joining(","));
+  }
+
+  /** Returns the URLs for clients, separated by commas. */
+  public String clientUrls() {
+    return members.stream().map(MemberSpec::clientUrl).collect(Collectors.joining(","));
+  }
+
+  /** Returns each member's name and client address, for people. */
+  public String describe() {
+    return members.stream()
+        .map(member -> member.name() + " on " + member.endpoint())
+        .collect(Collectors.joining(", "));
   }
 }

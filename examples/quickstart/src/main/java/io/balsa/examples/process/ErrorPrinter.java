@@ -2,6 +2,7 @@ package io.balsa.examples.process;
 
 import io.grpc.StatusRuntimeException;
 import java.io.UncheckedIOException;
+import java.util.concurrent.CancellationException;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.ParseResult;
@@ -14,6 +15,9 @@ public final class ErrorPrinter implements IExecutionExceptionHandler {
   @Override
   public int handleExecutionException(Exception failure, CommandLine command, ParseResult parsed)
       throws Exception {
+    if (failure instanceof CancellationException) {
+      return CommandLine.ExitCode.SOFTWARE; // The JVM is already exiting.
+    }
     if (failure instanceof ExampleException
         || failure instanceof UncheckedIOException
         || failure instanceof StatusRuntimeException) {

@@ -39,6 +39,14 @@ public final class FreePorts {
     return free;
   }
 
+  /** @throws ExampleException with the advice if one of the ports is in use */
+  public static void require(List<Integer> ports, String advice) {
+    List<String> inUse = ports.stream().filter(port -> !isFree(port)).map(String::valueOf).toList();
+    if (!inUse.isEmpty()) {
+      throw new ExampleException("ports in use: " + String.join(", ", inUse) + "; " + advice);
+    }
+  }
+
   /** Returns whether the port is free on the loopback interface. */
   public static boolean isFree(int port) {
     InetAddress loopback = new InetSocketAddress(MemberSpec.HOST, port).getAddress();

@@ -30,6 +30,11 @@ public record Installation(Path root, Path server, Map<String, String> environme
     return new Installation(root, server);
   }
 
+  /** Starts a member with this server, and returns before it is ready. */
+  public ProcessRef start(ClusterSpec cluster, MemberSpec member) {
+    return ProcessRef.of(Launcher.start(member, cluster.command(server, member), environment));
+  }
+
   /** Returns the administration tool that belongs to the server. */
   public Path tool() {
     return server.resolveSibling("balsactl");

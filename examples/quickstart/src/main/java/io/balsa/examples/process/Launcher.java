@@ -7,27 +7,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Starts programs in the background. Their output is appended to their log files. Thread-safe. */
+/** Starts programs in the background. Their output is appended to their log files. Stateless. */
 public final class Launcher {
-  private final Path server;
-  private final Map<String, String> environment;
+  private Launcher() {}
 
-  public Launcher(Path server) {
-    this(server, Map.of());
-  }
-
-  /** @param environment additional variables for each member */
-  public Launcher(Path server, Map<String, String> environment) {
-    this.server = server;
-    this.environment = environment;
-  }
-
-  /** Starts the member and returns before it is ready. */
-  public Process start(ClusterSpec cluster, MemberSpec member) {
-    return start(member, cluster.command(server, member), environment);
-  }
-
-  /** Like {@link #start(ClusterSpec, MemberSpec)}, with an explicit command line and environment variables. */
+  /** Starts a member with additional environment variables, and returns before it is ready. */
   public static Process start(
       MemberSpec member, List<String> command, Map<String, String> environment) {
     try {

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /** A cluster of real processes, which are killed when {@link #close} is called or this JVM exits. Thread-safe. */
 public final class LocalCluster implements AutoCloseable {
@@ -15,19 +16,21 @@ public final class LocalCluster implements AutoCloseable {
   /** A member's latest process. {@code process} provides the exit code; {@code ref} is used to send signals. */
   private record Child(Process process, ProcessRef ref) {}
 
-  private final Launcher launcher;
+  private final Installation home;
+  private final Function<MemberSpec, String> peerUrl;
   private final ClusterSpec spec;
   private final Path dir;
-  private boolean keepsFiles;
+  private boolean keepsFiles = true;
   private boolean closed;
   private final Map<String, Child> children = new TreeMap<>();
   private final ExitHook exitHook = new ExitHook("close-cluster", this::closeMembers);
 
-  private LocalCluster(Launcher launcher, ClusterSpec spec, Path dir, boolean keepsFiles) {
-    this.launcher = launcher;
+  private LocalCluster(
+      Installation home, ClusterSpec spec, Path dir, Function<MemberSpec, String> peerUrl) {
+    this.home = home;
+    this.peerUrl = peerUrl;
     this.spec = spec;
     this.dir = dir;
-    this.keepsFiles = keepsFiles;
     exitHook.register();
   }
 
@@ -47,21 +50,26 @@ public final class LocalCluster implements AutoCloseable {
     return start(home, Trees.temporary("balsa-"), count, flags, tls, false);
   }
 
-  /** Returns a cluster whose members aren't running yet: {@link #launch} starts them. Their files are kept. */
-  public static LocalCluster stopped(Installation home, Path dir, ClusterSpec spec) {
-    return new LocalCluster(new Launcher(home.server(), home.environment()), spec, dir, true);
+  /**
+   * Returns a cluster whose members aren't running yet: {@link #startAll} starts them. Their files are kept.
+   *
+   * @param peerUrl returns the URL at which the other members reach a member
+   */
+  public static LocalCluster stopped(
+      Installation home, Path dir, ClusterSpec spec, Function<MemberSpec, String> peerUrl) {
+    return new LocalCluster(home, spec, dir, peerUrl);
   }
 
   private static LocalCluster start(
       Installation home, Path dir, int count, List<String> flags, boolean tls, boolean keepsFiles) {
     for (int attempt = 1; ; attempt++) {
       ClusterSpec plaintext = ClusterSpec.onFreePorts(dir, count, flags);
-      ClusterSpec spec = tls ? plaintext.withTls() : plaintext;
-      LocalCluster cluster =
-          new LocalCluster(new Launcher(home.server(), home.environment()), spec, dir, keepsFiles);
+      ClusterSpec spec =
+          tls ? plaintext.withTls(List.of("--auto-tls", "--peer-auto-tls")) : plaintext;
+      LocalCluster cluster = stopped(home, dir, spec, MemberSpec::peerUrl);
+      cluster.keepsFiles = keepsFiles;
       try {
-        spec.members().forEach(cluster::launch);
-        cluster.awaitAllHealthy();
+        cluster.startAll();
         return cluster;
       } catch (ExampleException e) {
         boolean portInUse =
@@ -97,12 +105,19 @@ public final class LocalCluster implements AutoCloseable {
     return child(member).ref();
   }
 
+  /** Starts all members and waits until they are healthy. */
+  public void startAll() {
+    members().forEach(this::launch);
+    awaitAllHealthy();
+  }
+
   /** Starts a stopped member and returns before it is ready. */
   public synchronized void launch(MemberSpec member) {
     if (closed) {
       throw new ExampleException("the cluster is closed");
     }
-    Process process = launcher.start(spec, member);
+    Process process =
+        Launcher.start(member, spec.command(home.server(), member, peerUrl), home.environment());
     children.put(member.name(), new Child(process, ProcessRef.of(process)));
   }
 
@@ -124,10 +139,17 @@ public final class LocalCluster implements AutoCloseable {
     Startup.awaitHealthy(member, process(member));
   }
 
-  private void awaitAllHealthy() {
+  public void awaitAllHealthy() {
+    Startup.awaitHealthy(processes());
+  }
+
+  /** Returns the members that were started, with their latest processes. */
+  public synchronized Map<MemberSpec, ProcessRef> processes() {
     Map<MemberSpec, ProcessRef> processes = new LinkedHashMap<>();
-    members().forEach(member -> processes.put(member, process(member)));
-    Startup.awaitHealthy(processes);
+    members().stream()
+        .filter(member -> children.containsKey(member.name()))
+        .forEach(member -> processes.put(member, process(member)));
+    return processes;
   }
 
   /** Returns whether the cluster was closed, by {@link #close} or by the shutdown of this JVM. */

@@ -1,13 +1,14 @@
 package io.balsa.examples.process;
 
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * The configuration of a member: its name, its ports on the loopback interface, and the directory of its data and log.
  * Immutable.
  *
  * @param joins whether the member was added to a running cluster
- * @param tls whether the member encrypts all connections, with certificates that it creates itself
+ * @param tls whether the member encrypts all connections
  */
 public record MemberSpec(
     String name, int clientPort, int peerPort, Path dir, boolean joins, boolean tls) {
@@ -20,6 +21,10 @@ public record MemberSpec(
 
   MemberSpec withTls() {
     return new MemberSpec(name, clientPort, peerPort, dir, joins, true);
+  }
+
+  public List<Integer> ports() {
+    return List.of(clientPort, peerPort);
   }
 
   public String endpoint() {

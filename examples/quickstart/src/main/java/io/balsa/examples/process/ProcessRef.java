@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /** A reference to a process. The start time distinguishes it from a later process with the same pid. Immutable. */
@@ -80,19 +81,11 @@ public record ProcessRef(long pid, Instant started) {
     }
     try {
       // Use the shell's builtin: some systems have no kill executable.
-      int status =
-          new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid)
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start()
-              .waitFor();
-      if (status != 0 && isAlive()) { // It may have exited in the meantime.
-        throw new ExampleException("can't send SIG" + name + " to process " + pid);
+      var unused = Programs.run(Path.of("sh"), List.of("-c", "kill -" + name + " " + pid));
+    } catch (ExampleException e) {
+      if (isAlive()) { // It may have exited in the meantime.
+        throw e;
       }
-    } catch (IOException e) {
-      throw new ExampleException("can't send SIG" + name + " to process " + pid + ": " + e, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     }
   }
 

@@ -2,6 +2,7 @@ package io.balsa.examples.process;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,26 +25,32 @@ public final class Programs {
     return onPath(name).orElseThrow(() -> new ExampleException(name + " isn't on the PATH"));
   }
 
-  /**
-   * Runs a program to its end and returns its output, including errors.
-   *
-   * @throws ExampleException with the output if the program fails
-   */
+  /** Like {@link #run(ProcessBuilder, String)}, without input. */
   public static String run(Path program, List<String> arguments) {
     List<String> command = new ArrayList<>(List.of(program.toString()));
     command.addAll(arguments);
+    return run(new ProcessBuilder(command), "");
+  }
+
+  /**
+   * Runs a program to its end and returns its output, including errors.
+   *
+   * @param input the program's standard input
+   * @throws ExampleException with the output if the program fails
+   */
+  public static String run(ProcessBuilder program, String input) {
     try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      Process process = program.redirectErrorStream(true).start();
+      try (OutputStream in = process.getOutputStream()) {
+        in.write(input.getBytes(StandardCharsets.UTF_8));
+      }
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (process.waitFor() != 0) {
-        throw new ExampleException(String.join(" ", command) + ": " + output);
+      if (Await.result(process::waitFor) != 0) {
+        throw new ExampleException(String.join(" ", program.command()) + ": " + output);
       }
       return output;
     } catch (IOException e) {
-      throw new ExampleException("can't run " + program + ": " + e, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+      throw new ExampleException("can't run " + program.command().get(0) + ": " + e, e);
     }
   }
 

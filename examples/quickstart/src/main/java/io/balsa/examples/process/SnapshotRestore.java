@@ -3,8 +3,6 @@ package io.balsa.examples.process;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** Creates the members of a new cluster from a snapshot. Stateless. */
 public final class SnapshotRestore {
@@ -16,24 +14,15 @@ public final class SnapshotRestore {
    * @param tool {@code balsactl} or {@code etcdutl}
    * @param options further options of {@code snapshot restore}
    */
-  public static void run(
-      Path tool,
-      Path snapshot,
-      List<MemberSpec> members,
-      Function<MemberSpec, String> peerUrl,
-      String... options) {
-    String cluster =
-        members.stream()
-            .map(member -> member.name() + "=" + peerUrl.apply(member))
-            .collect(Collectors.joining(","));
-    for (MemberSpec member : members) {
+  public static void run(Path tool, Path snapshot, ClusterSpec cluster, String... options) {
+    for (MemberSpec member : cluster.members()) {
       Trees.create(member.dir());
       List<String> arguments = new ArrayList<>(List.of("snapshot", "restore"));
       arguments.add(snapshot.toString());
       arguments.addAll(List.of(options));
       arguments.add("--name=" + member.name());
-      arguments.add("--initial-cluster=" + cluster);
-      arguments.add("--initial-advertise-peer-urls=" + peerUrl.apply(member));
+      arguments.add("--initial-cluster=" + cluster.initialCluster());
+      arguments.add("--initial-advertise-peer-urls=" + member.peerUrl());
       arguments.add("--data-dir=" + member.dataDir());
       var unused = Programs.run(tool, arguments);
     }

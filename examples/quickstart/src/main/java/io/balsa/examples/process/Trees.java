@@ -3,8 +3,10 @@ package io.balsa.examples.process;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,6 +29,26 @@ public final class Trees {
       return Files.createDirectories(dir);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Locks a file until the returned channel is closed. Creates the file and its directory if necessary.
+   *
+   * @throws ExampleException with the refusal if another process holds the lock
+   */
+  public static FileChannel lock(Path dir, String name, String refusal) {
+    try {
+      FileChannel channel =
+          FileChannel.open(
+              create(dir).resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      if (channel.tryLock() == null) {
+        channel.close();
+        throw new ExampleException(refusal);
+      }
+      return channel;
+    } catch (IOException e) {
+      throw new ExampleException("can't use " + dir + ": " + e, e);
     }
   }
 

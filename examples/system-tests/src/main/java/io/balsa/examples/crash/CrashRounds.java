@@ -1,7 +1,7 @@
 package io.balsa.examples.crash;
 
 import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.Installation;
 import io.balsa.examples.process.LocalCluster;
@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -56,19 +55,10 @@ public final class CrashRounds implements Callable<Integer> {
 
   @Spec private CommandSpec command = CommandSpec.create();
 
-  private CrashRounds() {}
+  CrashRounds() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  /** Runs one command line. Returns the exit code: 0 for success, 1 after a violation, 2 for wrong usage. */
-  static int execute(PrintWriter out, String... args) {
-    return commandLine().setOut(out).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    return new CommandLine(new CrashRounds()).setExecutionExceptionHandler(new ErrorPrinter());
+    Commands.executeAndExit(new CrashRounds(), args);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.balsa.examples.crash;
 
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
 import java.util.Map;
@@ -7,7 +8,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** Records all writes and their outcomes. Each write has its own key and is never retried. Thread-safe. */
 final class WriteLedger {
@@ -93,13 +93,8 @@ final class WriteLedger {
 
   /** Lets the writers run for the given time. Throws as soon as a violation is reported. */
   void runLoad(Duration time) {
-    try {
-      if (violated.await(time.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new ExampleException(violation);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+    if (Await.opens(violated, time)) {
+      throw new ExampleException(violation);
     }
   }
 

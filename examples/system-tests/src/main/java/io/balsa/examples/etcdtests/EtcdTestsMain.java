@@ -1,7 +1,7 @@
 package io.balsa.examples.etcdtests;
 
 import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.Installation;
 import io.balsa.examples.process.ProgressLine;
@@ -16,11 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -96,31 +94,10 @@ public final class EtcdTestsMain implements Callable<Integer> {
 
   private final Summary summary = new Summary();
 
-  private EtcdTestsMain() {}
+  EtcdTestsMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new EtcdTestsMain());
-    line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setParameterExceptionHandler(
-        (exception, args) -> {
-          line.getErr()
-              .println("etcd-tests: " + exception.getMessage() + "; see etcd-tests --help");
-          return CommandLine.ExitCode.USAGE;
-        });
-    line.setExecutionExceptionHandler(
-        (exception, failed, parsed) ->
-            exception instanceof CancellationException
-                ? CommandLine.ExitCode.SOFTWARE // The JVM is already exiting.
-                : new ErrorPrinter().handleExecutionException(exception, failed, parsed));
-    return line;
+    Commands.executeAndExit(new EtcdTestsMain(), args);
   }
 
   @Override

@@ -37,15 +37,12 @@ final class Subprocesses implements AutoCloseable {
       for (String text = output.readLine(); text != null; text = output.readLine()) {
         line.accept(text);
       }
-      int code = process.waitFor();
+      int code = Await.result(process::waitFor);
       failIfClosed();
       return code;
     } catch (IOException e) {
       failIfClosed();
       throw new ExampleException("can't read the output of " + command.command().get(0), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     }
   }
 

@@ -73,7 +73,7 @@ final class ClientComparison {
     Map<ClientProgram, ClientRun.Result> results = new LinkedHashMap<>();
     try (FailoverCluster cluster = FailoverCluster.start(server, dir)) {
       for (ClientProgram program : programs) {
-        runs.put(program, new ClientRun(program, plan.dir(), cluster.endpoints()));
+        runs.put(program, new ClientRun(program, plan.dir(), cluster.local().spec().clientUrls()));
       }
       runs.forEach(
           (program, run) -> Await.until(program + " writes", START_TIMEOUT, run::hasSuccess));

@@ -89,27 +89,13 @@ enum ClientProgram {
         }
       }
       for (String command : installation) {
-        run(command, dir);
+        ProcessBuilder step = new ProcessBuilder(words(command, dir)).directory(dir.toFile());
+        step.environment().put("GOWORK", "off");
+        var unused = Programs.run(step, "");
       }
       Files.createFile(installed);
     } catch (IOException e) {
       throw new ExampleException("can't install " + this + ": " + e, e);
-    }
-  }
-
-  private void run(String command, Path dir) throws IOException {
-    Path log = dir.resolve("install.log");
-    ProcessBuilder builder = new ProcessBuilder(words(command, dir)).directory(dir.toFile());
-    builder.environment().put("GOWORK", "off");
-    builder.redirectErrorStream(true).redirectOutput(log.toFile());
-    try {
-      if (builder.start().waitFor() != 0) {
-        throw new ExampleException(
-            "can't install " + this + ": " + command + " failed:\n" + Files.readString(log));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     }
   }
 

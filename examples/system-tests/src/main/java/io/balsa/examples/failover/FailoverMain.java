@@ -1,6 +1,6 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.Installation;
 import io.balsa.examples.process.Programs;
 import io.balsa.examples.process.Trees;
@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -87,27 +86,10 @@ public final class FailoverMain implements Callable<Integer> {
 
   @Spec private CommandSpec command = CommandSpec.create();
 
-  private FailoverMain() {}
+  FailoverMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new FailoverMain());
-    line.setParameterExceptionHandler(
-        (exception, args) -> {
-          line.getErr()
-              .println(
-                  "client-failover: " + exception.getMessage() + "; see client-failover --help");
-          return CommandLine.ExitCode.USAGE;
-        });
-    line.setExecutionExceptionHandler(new ErrorPrinter());
-    return line;
+    Commands.executeAndExit(new FailoverMain(), args);
   }
 
   /** The stores to compare, and the settings of both runs. */

@@ -89,7 +89,7 @@ final class LeaseComparison {
     Map<Integer, Integer> expired = new TreeMap<>();
     ProcessBuilder command = ClientProgram.LEASES.command(plan.dir());
     try (FailoverCluster cluster = FailoverCluster.start(server, dir)) {
-      command.command().add(cluster.endpoints());
+      command.command().add(cluster.local().spec().clientUrls());
       command.command().add(ttls.stream().map(String::valueOf).collect(Collectors.joining(",")));
       Process client =
           command.redirectError(plan.dir().resolve(store + "-client.log").toFile()).start();
@@ -127,11 +127,12 @@ final class LeaseComparison {
   }
 
   private static void cutOffRandomMember(FailoverCluster cluster, Random random, int ttlMax) {
-    MemberSpec member = cluster.members().get(random.nextInt(cluster.members().size()));
+    MemberSpec member =
+        cluster.local().members().get(random.nextInt(cluster.local().members().size()));
     Await.pause(Duration.ofMillis(random.nextLong(TimeUnit.SECONDS.toMillis(ttlMax))));
     cluster.cutOff(member);
     Await.pause(Duration.ofSeconds(ttlMax + ELECTION_SECONDS));
     cluster.heal();
-    cluster.awaitHealthy();
+    cluster.local().awaitAllHealthy();
   }
 }

@@ -16,16 +16,16 @@ enum MemberFailure {
 
   private void begin(FailoverCluster cluster, MemberSpec member) {
     switch (this) {
-      case KILL -> cluster.process(member).kill();
-      case PAUSE -> cluster.process(member).pause();
+      case KILL -> cluster.local().process(member).kill();
+      case PAUSE -> cluster.local().process(member).pause();
       case CUT_OFF -> cluster.cutOff(member);
     }
   }
 
   private void end(FailoverCluster cluster, MemberSpec member) {
     switch (this) {
-      case KILL -> cluster.launch(member);
-      case PAUSE -> cluster.process(member).resume();
+      case KILL -> cluster.local().launch(member);
+      case PAUSE -> cluster.local().process(member).resume();
       case CUT_OFF -> cluster.heal();
     }
   }
@@ -33,13 +33,14 @@ enum MemberFailure {
   /** Makes random members fail one after the other. Waits after each failure until all members are healthy. */
   static void injectAll(FailoverCluster cluster, int count, Random random) {
     for (int i = 0; i < count; i++) {
-      MemberSpec member = cluster.members().get(random.nextInt(cluster.members().size()));
+      MemberSpec member =
+          cluster.local().members().get(random.nextInt(cluster.local().members().size()));
       MemberFailure failure = values()[random.nextInt(values().length)];
       Await.pause(Duration.ofMillis(MILLIS_MIN));
       failure.begin(cluster, member);
       Await.pause(Duration.ofMillis(random.nextInt(MILLIS_MIN, MILLIS_MAX)));
       failure.end(cluster, member);
-      cluster.awaitHealthy();
+      cluster.local().awaitAllHealthy();
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.examples.history;
 
+import io.balsa.examples.process.Commands;
 import io.balsa.raft.testkit.checker.HistoryFormatException;
 import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.Model;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -39,6 +39,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     mixinStandardHelpOptions = true,
     version = "Balsa 0.1.0-SNAPSHOT",
+    exitCodeOnInvalidInput = 64,
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:all histories are valid",
@@ -51,7 +52,6 @@ public final class CheckHistoryMain implements Callable<Integer> {
   private static final int INVALID = 1;
   private static final int UNKNOWN = 2;
   private static final int UNREADABLE = 3;
-  private static final int USAGE = 64;
 
   @Option(
       names = "--model",
@@ -91,25 +91,10 @@ public final class CheckHistoryMain implements Callable<Integer> {
 
   @Spec private CommandSpec command = CommandSpec.create();
 
-  private CheckHistoryMain() {}
+  CheckHistoryMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new CheckHistoryMain());
-    line.setParameterExceptionHandler(
-        (exception, args) -> {
-          line.getErr()
-              .println("check-history: " + exception.getMessage() + "; see check-history --help");
-          return USAGE;
-        });
-    return line;
+    Commands.executeAndExit(new CheckHistoryMain(), args);
   }
 
   @Override

@@ -85,25 +85,23 @@ final class MigrationRun {
     var unused =
         Programs.run(
             balsaHome.tool(),
-            List.of("snapshot", "save", snapshot.toString(), "--endpoints=" + endpoints(etcd)));
+            List.of(
+                "snapshot",
+                "save",
+                snapshot.toString(),
+                "--endpoints=" + etcd.spec().clientUrls()));
     Path dir = plan.dir().resolve("balsa");
     ClusterSpec spec = ClusterSpec.onFreePorts(dir, MEMBERS, List.of());
-    SnapshotRestore.run(
-        balsaHome.tool(), snapshot, spec.members(), MemberSpec::peerUrl, "--standby");
-    LocalCluster balsa = LocalCluster.stopped(balsaHome, dir, spec);
+    SnapshotRestore.run(balsaHome.tool(), snapshot, spec, "--standby");
+    LocalCluster balsa = LocalCluster.stopped(balsaHome, dir, spec, MemberSpec::peerUrl);
     try {
-      balsa.members().forEach(balsa::launch);
-      balsa.members().forEach(balsa::awaitHealthy);
+      balsa.startAll();
     } catch (ExampleException e) {
       balsa.close();
       throw e;
     }
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
     return balsa;
-  }
-
-  private static String endpoints(LocalCluster cluster) {
-    return cluster.members().stream().map(MemberSpec::clientUrl).collect(Collectors.joining(","));
   }
 
   /** Follows etcd for some time, then moves the clients. Returns how long writes paused. */
@@ -114,8 +112,8 @@ final class MigrationRun {
             List.of(
                 balsaHome.tool().toString(),
                 "migrate",
-                "--from=" + endpoints(etcd),
-                "--endpoints=" + endpoints(balsa)),
+                "--from=" + etcd.spec().clientUrls(),
+                "--endpoints=" + balsa.spec().clientUrls()),
             plan.dir().resolve("migrate.log"));
     Optional<Killer> killer =
         plan.kills()

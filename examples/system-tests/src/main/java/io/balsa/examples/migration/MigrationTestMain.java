@@ -1,6 +1,6 @@
 package io.balsa.examples.migration;
 
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import io.balsa.examples.process.Installation;
 import io.balsa.examples.process.Programs;
 import io.balsa.examples.process.Trees;
@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -74,10 +73,7 @@ public final class MigrationTestMain implements Callable<Integer> {
   private MigrationTestMain() {}
 
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new MigrationTestMain())
-            .setExecutionExceptionHandler(new ErrorPrinter())
-            .execute(args));
+    Commands.executeAndExit(new MigrationTestMain(), args);
   }
 
   /** The options of a run. */

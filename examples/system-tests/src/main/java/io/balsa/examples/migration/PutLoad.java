@@ -3,6 +3,7 @@ package io.balsa.examples.migration;
 import io.balsa.examples.chaos.client.Failures;
 import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.client.Writers;
 import io.balsa.kv.proto.PutRequest;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -11,9 +12,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** Clients that put values at a fixed total rate, and record every acknowledged put. Thread-safe. */
 final class PutLoad {
@@ -22,7 +23,7 @@ final class PutLoad {
 
   private static final int WRITERS = 100;
   private static final int KEYS_PER_WRITER = 20;
-  private static final long RETRY_MILLIS = 10;
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(10);
 
   /** etcd's error while a CORRUPT alarm is active. */
   private static final String BLOCKED = "etcdserver: corrupt cluster";
@@ -32,8 +33,10 @@ final class PutLoad {
   private final Clients clients;
   private final long periodNanos;
   private final long startNanos = System.nanoTime();
-  private final CountDownLatch stopped = new CountDownLatch(1);
-  private final List<Thread> threads = new ArrayList<>();
+  private final Writers writers = new Writers();
+
+  /** The number of puts of each writer. Only the writer's thread uses its element. */
+  private final int[] counts = new int[WRITERS];
 
   // Guarded by this.
   private final List<Put> acknowledged = new ArrayList<>();
@@ -46,13 +49,8 @@ final class PutLoad {
   PutLoad(Clients clients, int rate) {
     this.clients = clients;
     this.periodNanos = TimeUnit.SECONDS.toNanos(1) * WRITERS / rate;
-    for (int i = 0; i < WRITERS; i++) {
-      int writer = i;
-      Thread thread = new Thread(() -> run(writer), "writer-" + writer);
-      thread.setDaemon(true);
-      thread.start();
-      threads.add(thread);
-    }
+    var members = IntStream.range(0, WRITERS).mapToObj(clients::forWriter).toList();
+    writers.start(WRITERS, writer -> putWhenDue(writer, members.get(writer)));
   }
 
   /** The prefix of a writer's keys. */
@@ -60,27 +58,16 @@ final class PutLoad {
     return "load/%02d/".formatted(writer % PREFIXES);
   }
 
-  private void run(int writer) {
-    Supplier<MemberCalls> members = clients.forWriter(writer);
-    try {
-      long next = startNanos + periodNanos * writer / WRITERS;
-      for (int number = 0; !isStopped(next - System.nanoTime()); number++) {
-        String key = prefix(writer) + writer + "/" + number % KEYS_PER_WRITER;
-        put(members, key, writer + "-" + number);
-        next += periodNanos;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private void putWhenDue(int writer, Supplier<MemberCalls> members) {
+    int number = counts[writer]++;
+    long due = startNanos + periodNanos * writer / WRITERS + periodNanos * number;
+    if (writers.pause(Duration.ofNanos(due - System.nanoTime()))) {
+      put(members, prefix(writer) + writer + "/" + number % KEYS_PER_WRITER, writer + "-" + number);
     }
   }
 
-  private boolean isStopped(long waitNanos) throws InterruptedException {
-    return stopped.await(waitNanos, TimeUnit.NANOSECONDS);
-  }
-
   /** Puts a value once. Retries only if the put certainly had no effect. */
-  private void put(Supplier<MemberCalls> members, String key, String value)
-      throws InterruptedException {
+  private void put(Supplier<MemberCalls> members, String key, String value) {
     PutRequest request =
         PutRequest.newBuilder().setKey(KvWire.bytes(key)).setValue(KvWire.bytes(value)).build();
     while (true) {
@@ -100,7 +87,7 @@ final class PutLoad {
           }
           return;
         }
-        if (isStopped(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS))) {
+        if (!writers.pause(RETRY_PAUSE)) {
           return;
         }
       }
@@ -112,11 +99,8 @@ final class PutLoad {
   }
 
   /** Stops the clients and waits for their last calls. */
-  void stop() throws InterruptedException {
-    stopped.countDown();
-    for (Thread thread : threads) {
-      thread.join();
-    }
+  void stop() {
+    writers.stop();
   }
 
   synchronized List<Put> acknowledged() {

@@ -1,6 +1,6 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.ErrorPrinter;
+import io.balsa.examples.process.Commands;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.zoo.DetectableBug;
@@ -13,7 +13,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -122,26 +121,10 @@ public final class SimulateMain implements Callable<Integer> {
 
   @Spec private CommandSpec command = CommandSpec.create();
 
-  private SimulateMain() {}
+  SimulateMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
-  }
-
-  static int execute(PrintWriter out, PrintWriter err, String... args) {
-    return commandLine().setOut(out).setErr(err).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    CommandLine line = new CommandLine(new SimulateMain());
-    line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setParameterExceptionHandler(
-        (exception, args) -> {
-          line.getErr().println("simulate: " + exception.getMessage() + "; see simulate --help");
-          return CommandLine.ExitCode.USAGE;
-        });
-    line.setExecutionExceptionHandler(new ErrorPrinter());
-    return line;
+    Commands.executeAndExit(new SimulateMain(), args);
   }
 
   @Override

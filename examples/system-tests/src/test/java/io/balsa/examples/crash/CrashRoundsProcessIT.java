@@ -2,6 +2,7 @@ package io.balsa.examples.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.examples.process.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,9 @@ class CrashRoundsProcessIT {
   void killedMembersLoseNoAcknowledgedWrite() {
     StringWriter output = new StringWriter();
 
-    int status = CrashRounds.execute(new PrintWriter(output), "--rounds=2");
+    int status =
+        Commands.execute(
+            new CrashRounds(), new PrintWriter(output), new PrintWriter(output), "--rounds=2");
 
     assertThat(status).as("%s", output).isZero();
     assertThat(output.toString()).contains("2 passed, 0 failed").contains("writes acknowledged");

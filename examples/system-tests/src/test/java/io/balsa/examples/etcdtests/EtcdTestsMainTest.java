@@ -2,6 +2,7 @@ package io.balsa.examples.etcdtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.examples.process.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -29,7 +30,8 @@ final class EtcdTestsMainTest {
   void explainsInvalidOptions(String option, int code, String message) {
     StringWriter err = new StringWriter();
     PrintWriter out = new PrintWriter(new StringWriter());
-    assertThat(EtcdTestsMain.execute(out, new PrintWriter(err, true), option)).isEqualTo(code);
+    assertThat(Commands.execute(new EtcdTestsMain(), out, new PrintWriter(err, true), option))
+        .isEqualTo(code);
     assertThat(err.toString()).startsWith("etcd-tests: ").contains(message);
   }
 

@@ -2,6 +2,7 @@ package io.balsa.examples.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.examples.process.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -28,7 +29,8 @@ final class FailoverMainTest {
   void explainsInvalidOptions(String option, String message) {
     StringWriter err = new StringWriter();
     PrintWriter out = new PrintWriter(new StringWriter());
-    assertThat(FailoverMain.execute(out, new PrintWriter(err, true), option)).isEqualTo(2);
+    assertThat(Commands.execute(new FailoverMain(), out, new PrintWriter(err, true), option))
+        .isEqualTo(2);
     assertThat(err.toString()).startsWith("client-failover: " + message);
   }
 

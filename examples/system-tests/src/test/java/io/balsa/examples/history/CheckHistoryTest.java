@@ -2,6 +2,7 @@ package io.balsa.examples.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.examples.process.Commands;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -25,7 +26,8 @@ final class CheckHistoryTest {
   private static Result run(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
-    int code = CheckHistoryMain.execute(new PrintWriter(out), new PrintWriter(err), args);
+    int code =
+        Commands.execute(new CheckHistoryMain(), new PrintWriter(out), new PrintWriter(err), args);
     return new Result(code, out.toString(), err.toString());
   }
 

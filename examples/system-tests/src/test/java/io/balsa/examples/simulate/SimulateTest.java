@@ -2,6 +2,7 @@ package io.balsa.examples.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.examples.process.Commands;
 import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.SearchLimits;
 import io.balsa.raft.testkit.checker.Verdict;
@@ -47,7 +48,8 @@ final class SimulateTest {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int exitCode =
-        SimulateMain.execute(new PrintWriter(out, true), new PrintWriter(err, true), args);
+        Commands.execute(
+            new SimulateMain(), new PrintWriter(out, true), new PrintWriter(err, true), args);
     return new Result(exitCode, out.toString().lines().toList(), err.toString().lines().toList());
   }
 

@@ -1,72 +1,43 @@
 package io.balsa.examples.bench.failover;
 
-import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.PutRequest;
-import io.grpc.ManagedChannel;
+import io.balsa.examples.client.EtcdClient;
+import io.balsa.examples.client.Writers;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /** Four writers per member, each with one put in flight and a short pause after a failed put. Thread-safe. */
 final class WriteLoad implements AutoCloseable {
   private static final int WRITERS_PER_MEMBER = 4;
-  private static final long PUT_SECONDS_MAX = 10;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration PUT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration PAUSE = Duration.ofMillis(5);
+  private static final String VALUE = "\0".repeat(256);
 
   /** A put: its member, its start and end time (as {@link System#nanoTime}), and its outcome. */
   record Put(int member, long start, long end, boolean acknowledged) {}
 
   private final ConcurrentLinkedQueue<Put> puts = new ConcurrentLinkedQueue<>();
-  private final List<ManagedChannel> channels = new ArrayList<>();
-  private final List<Thread> writers = new ArrayList<>();
-  private volatile boolean stopped;
+  private final List<EtcdClient> members;
+  private final Writers writers = new Writers();
 
   WriteLoad(List<InetSocketAddress> endpoints) {
-    for (int member = 0; member < endpoints.size(); member++) {
-      ManagedChannel channel =
-          NettyChannelBuilder.forAddress(endpoints.get(member)).usePlaintext().build();
-      channels.add(channel);
-      for (int i = 0; i < WRITERS_PER_MEMBER; i++) {
-        int at = member;
-        Thread writer = new Thread(() -> write(at, channel), "writer-" + member + "-" + i);
-        writer.setDaemon(true);
-        writer.start();
-        writers.add(writer);
-      }
-    }
+    members =
+        endpoints.stream().map(endpoint -> EtcdClient.connect(endpoint, PUT_TIMEOUT)).toList();
+    writers.start(members.size() * WRITERS_PER_MEMBER, this::write);
   }
 
-  private void write(int member, ManagedChannel channel) {
-    PutRequest put =
-        PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(Thread.currentThread().getName()))
-            .setValue(ByteString.copyFrom(new byte[256]))
-            .build();
-    while (!stopped) {
-      long start = System.nanoTime();
-      boolean acknowledged = put(channel, put);
-      puts.add(new Put(member, start, System.nanoTime(), acknowledged));
-      if (!acknowledged) {
-        LockSupport.parkNanos(PAUSE_NANOS);
-        channel.resetConnectBackoff();
-      }
-    }
-  }
-
-  private static boolean put(ManagedChannel channel, PutRequest put) {
+  private void write(int writer) {
+    int member = writer / WRITERS_PER_MEMBER;
+    long start = System.nanoTime();
     try {
-      return KVGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(PUT_SECONDS_MAX, TimeUnit.SECONDS)
-          .put(put)
-          .hasHeader();
+      members.get(member).put("writer-" + writer, VALUE);
+      puts.add(new Put(member, start, System.nanoTime(), true));
     } catch (StatusRuntimeException e) {
-      return false;
+      puts.add(new Put(member, start, System.nanoTime(), false));
+      writers.pause(PAUSE);
+      members.get(member).reconnect();
     }
   }
 
@@ -85,14 +56,7 @@ final class WriteLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    stopped = true;
-    channels.forEach(ManagedChannel::shutdownNow);
-    try {
-      for (Thread writer : writers) {
-        writer.join(TimeUnit.SECONDS.toMillis(PUT_SECONDS_MAX));
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    members.forEach(EtcdClient::close);
+    writers.stop();
   }
 }

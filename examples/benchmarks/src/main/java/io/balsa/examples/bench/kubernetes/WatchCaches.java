@@ -2,7 +2,9 @@ package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.Connections;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -41,13 +43,8 @@ final class WatchCaches implements AutoCloseable {
                 }
               }
             });
-    try {
-      if (!created.await(CREATE_SECONDS_MAX, TimeUnit.SECONDS)) {
-        throw new ExampleException(created.getCount() + " watches weren't created; " + failure);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+    if (!Await.opens(created, Duration.ofSeconds(CREATE_SECONDS_MAX))) {
+      throw new ExampleException(created.getCount() + " watches weren't created; " + failure);
     }
     this.progress =
         connections

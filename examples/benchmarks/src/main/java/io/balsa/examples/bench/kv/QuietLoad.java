@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
@@ -98,13 +99,8 @@ final class QuietLoad {
   }
 
   private static void await(CountDownLatch latch, String problem) {
-    try {
-      if (!latch.await(WAIT_SECONDS_MAX, TimeUnit.SECONDS)) {
-        throw new ExampleException(latch.getCount() + " " + problem);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+    if (!Await.opens(latch, Duration.ofSeconds(WAIT_SECONDS_MAX))) {
+      throw new ExampleException(latch.getCount() + " " + problem);
     }
   }
 

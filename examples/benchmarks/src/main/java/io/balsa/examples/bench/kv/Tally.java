@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.measure.Latency;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -31,26 +32,14 @@ public final class Tally {
 
   /** Waits for the given time. Returns earlier if all clients have stopped. */
   public void pass(Duration duration) {
-    try {
-      boolean ended = idle.await(duration.toNanos(), TimeUnit.NANOSECONDS);
-      ranOut |= ended;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
-    }
+    ranOut |= Await.opens(idle, duration);
   }
 
   /** Like {@link #pass}, but doesn't return before the first operation has completed. */
   public void passAtLeastOne(Duration duration) {
     pass(duration);
-    try {
-      boolean one = ranOut || errors > 0 || first.await(FIRST_SECONDS_MAX, TimeUnit.SECONDS);
-      if (!one) {
-        throw new ExampleException("no response within " + FIRST_SECONDS_MAX + " s");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+    if (!ranOut && errors == 0 && !Await.opens(first, Duration.ofSeconds(FIRST_SECONDS_MAX))) {
+      throw new ExampleException("no response within " + FIRST_SECONDS_MAX + " s");
     }
   }
 
@@ -84,18 +73,9 @@ public final class Tally {
 
   /** Waits until all clients have stopped. All results are then visible to the calling thread. */
   public void awaitIdle(long time, TimeUnit unit) {
-    try {
-      if (!idle.await(time, unit)) {
-        throw new ExampleException(
-            idle.getCount()
-                + " clients are still waiting for a response after "
-                + time
-                + " "
-                + unit);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+    if (!Await.result(() -> idle.await(time, unit))) {
+      throw new ExampleException(
+          idle.getCount() + " clients are still waiting for a response after " + time + " " + unit);
     }
   }
 

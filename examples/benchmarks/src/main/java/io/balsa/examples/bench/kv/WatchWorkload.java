@@ -2,6 +2,7 @@ package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
@@ -12,10 +13,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -98,14 +99,9 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     }
 
     void awaitCreated() {
-      try {
-        if (!created.await(CREATE_SECONDS_MAX, TimeUnit.SECONDS)) {
-          throw new ExampleException(
-              created.getCount() + " watchers couldn't be created; " + failure);
-        }
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new ExampleException("interrupted", e);
+      if (!Await.opens(created, Duration.ofSeconds(CREATE_SECONDS_MAX))) {
+        throw new ExampleException(
+            created.getCount() + " watchers couldn't be created; " + failure);
       }
     }
 

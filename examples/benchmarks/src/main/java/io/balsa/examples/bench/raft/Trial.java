@@ -5,6 +5,7 @@ import com.google.gson.JsonObject;
 import io.balsa.examples.bench.raft.trial.TrialMain;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.ExitHook;
 import io.balsa.examples.process.FreePorts;
@@ -69,7 +70,7 @@ final class Trial {
         process.destroyForcibly();
         lastResort.remove();
       }
-      if (process.waitFor() != 0) {
+      if (Await.result(process::waitFor) != 0) {
         String words = Files.readString(errors);
         throw new ExampleException(
             contender.option()
@@ -79,17 +80,13 @@ final class Trial {
       return rows;
     } catch (IOException e) {
       throw new ExampleException("can't run " + contender.option() + ": " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
     } finally {
       Trees.delete(dir);
     }
   }
 
   /** Reads the JVM's output until it ends. */
-  private void listen(Process process, Report report, List<Row> rows)
-      throws IOException, InterruptedException {
+  private void listen(Process process, Report report, List<Row> rows) throws IOException {
     try (var out =
         new BufferedReader(
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
@@ -105,7 +102,7 @@ final class Trial {
         }
       }
     }
-    int status = process.waitFor();
+    int status = Await.result(process::waitFor);
     report.progress(contender.option() + " exited with " + status);
   }
 

@@ -11,7 +11,6 @@ import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ClusterSpec;
 import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Launcher;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.ProcessRef;
 import io.balsa.examples.process.Programs;
@@ -177,13 +176,12 @@ public final class RestoreCommand extends BenchCommand {
     SnapshotRestore.run(
         contender.restorer(),
         file,
-        cluster.members(),
-        MemberSpec::peerUrl,
+        cluster,
         skipsHashCheck ? new String[] {"--skip-hash-check"} : new String[0]);
     double restoreSeconds = secondsSince(start);
     long started = System.nanoTime();
-    Process process = new Launcher(contender.server()).start(cluster, member);
-    ProcessRef running = ProcessRef.of(process);
+    ProcessRef running =
+        new Installation(Installation.rootDir(), contender.server()).start(cluster, member);
     try {
       Startup.awaitHealthy(Map.of(member, running), READY_DEADLINE);
       double startSeconds = secondsSince(started);
