@@ -8,7 +8,6 @@ import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.LocalCluster;
 import io.balsa.examples.process.MemberSpec;
 import java.time.Duration;
@@ -124,10 +123,7 @@ public final class FailoverCommand extends BenchCommand {
   }
 
   private static Outage strike(Fault fault, Subject subject, WriteLoad load) {
-    LocalCluster cluster =
-        subject
-            .cluster()
-            .orElseThrow(() -> new ExampleException("bench failover can't use a running cluster"));
+    LocalCluster cluster = subject.ownCluster();
     MemberSpec member = Subject.awaitLeader(cluster);
     int victim = cluster.members().indexOf(member);
     load.forget();

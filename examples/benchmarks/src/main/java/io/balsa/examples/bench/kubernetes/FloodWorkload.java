@@ -28,11 +28,6 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
   }
 
   @Override
-  public int valueBytes() {
-    return 0;
-  }
-
-  @Override
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
     Tally quiet = renew(cluster, connections, span);

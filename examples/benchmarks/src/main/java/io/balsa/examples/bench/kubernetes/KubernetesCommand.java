@@ -181,9 +181,7 @@ public final class KubernetesCommand extends BenchCommand {
     int first = all.size();
     options.open(report, systems, FLAGS, ETCD_ENVIRONMENT, all);
     List<Subject> subjects = List.copyOf(all.subList(first, all.size()));
-    if (subjects.stream().anyMatch(subject -> subject.cluster().isEmpty())) {
-      throw new ExampleException("bench kubernetes can't use a running cluster");
-    }
+    subjects.forEach(Subject::ownCluster);
     return new Comparison(report, subjects, CONNECTIONS, options.rounds(), isQuick());
   }
 

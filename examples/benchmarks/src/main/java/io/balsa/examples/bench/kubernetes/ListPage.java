@@ -3,6 +3,7 @@ package io.balsa.examples.bench.kubernetes;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import io.balsa.examples.bench.kv.AsyncCall;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
@@ -12,7 +13,6 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 
 /**
  * The parts of a range response that a list needs to continue. Skips the values, because decoding them would cost the
@@ -25,60 +25,46 @@ record ListPage(long revision, int keys, ByteString lastKey, boolean more) {
   static final int BUFFER_BYTES = 128;
 
   static final MethodDescriptor<RangeRequest, ListPage> RANGE =
-      KVGrpc.getRangeMethod().toBuilder(
-              KVGrpc.getRangeMethod().getRequestMarshaller(), new Decoder(false))
-          .build();
+      AsyncCall.decoding(
+          KVGrpc.getRangeMethod(),
+          response -> parse(CodedInputStream.newInstance(response, BUFFER_BYTES)));
   static final MethodDescriptor<RangeRequest, ListPage> RANGE_STREAM =
-      KVGrpc.getRangeStreamMethod().toBuilder(
-              KVGrpc.getRangeStreamMethod().getRequestMarshaller(), new Decoder(true))
-          .build();
+      AsyncCall.decoding(KVGrpc.getRangeStreamMethod(), ListPage::parseStreamed);
 
-  /** @param isStreamed whether each response is wrapped in a {@link RangeStreamResponse} */
-  private record Decoder(boolean isStreamed) implements MethodDescriptor.Marshaller<ListPage> {
-    @Override
-    public InputStream stream(ListPage value) {
-      throw new UnsupportedOperationException("only responses are supported");
+  /** Parses a response that is wrapped in a {@link RangeStreamResponse}. */
+  private static ListPage parseStreamed(InputStream response) throws IOException {
+    CodedInputStream message = CodedInputStream.newInstance(response, BUFFER_BYTES);
+    if (message.readTag() != 0) {
+      var unused = message.pushLimit(message.readRawVarint32());
     }
+    return parse(message);
+  }
 
-    @Override
-    public ListPage parse(InputStream stream) {
-      try {
-        CodedInputStream message = CodedInputStream.newInstance(stream, BUFFER_BYTES);
-        if (isStreamed && message.readTag() != 0) {
-          var unused = message.pushLimit(message.readRawVarint32());
+  private static ListPage parse(CodedInputStream message) throws IOException {
+    long revision = 0;
+    int keys = 0;
+    ByteString lastKey = ByteString.EMPTY;
+    boolean more = false;
+    for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {
+      switch (WireFormat.getTagFieldNumber(tag)) {
+        case RangeResponse.HEADER_FIELD_NUMBER ->
+            revision = ResponseHeader.parseFrom(message.readByteArray()).getRevision();
+        case RangeResponse.KVS_FIELD_NUMBER -> {
+          keys++;
+          int limit = message.pushLimit(message.readRawVarint32());
+          int field = message.readTag();
+          if (WireFormat.getTagFieldNumber(field) == KeyValue.KEY_FIELD_NUMBER) {
+            lastKey = message.readBytes();
+          }
+          message.skipRawBytes(message.getBytesUntilLimit());
+          message.popLimit(limit);
         }
-        return parse(message);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
-    private static ListPage parse(CodedInputStream message) throws IOException {
-      long revision = 0;
-      int keys = 0;
-      ByteString lastKey = ByteString.EMPTY;
-      boolean more = false;
-      for (int tag = message.readTag(); tag != 0; tag = message.readTag()) {
-        switch (WireFormat.getTagFieldNumber(tag)) {
-          case RangeResponse.HEADER_FIELD_NUMBER ->
-              revision = ResponseHeader.parseFrom(message.readByteArray()).getRevision();
-          case RangeResponse.KVS_FIELD_NUMBER -> {
-            keys++;
-            int limit = message.pushLimit(message.readRawVarint32());
-            int field = message.readTag();
-            if (WireFormat.getTagFieldNumber(field) == KeyValue.KEY_FIELD_NUMBER) {
-              lastKey = message.readBytes();
-            }
-            message.skipRawBytes(message.getBytesUntilLimit());
-            message.popLimit(limit);
-          }
-          case RangeResponse.MORE_FIELD_NUMBER -> more = message.readBool();
-          default -> {
-            var unused = message.skipField(tag);
-          }
+        case RangeResponse.MORE_FIELD_NUMBER -> more = message.readBool();
+        default -> {
+          var unused = message.skipField(tag);
         }
       }
-      return new ListPage(revision, keys, lastKey, more);
     }
+    return new ListPage(revision, keys, lastKey, more);
   }
 }

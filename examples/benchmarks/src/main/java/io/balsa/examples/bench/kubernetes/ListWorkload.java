@@ -7,7 +7,6 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
 
 /**
  * Complete lists of all pods.
@@ -21,11 +20,6 @@ record ListWorkload(SimulatedClusters clusters, int clients, int pageSize) imple
   }
 
   @Override
-  public int valueBytes() {
-    return 0;
-  }
-
-  @Override
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
     Meter meter = new Meter(subject);
@@ -36,10 +30,6 @@ record ListWorkload(SimulatedClusters clusters, int clients, int pageSize) imple
         tally,
         reply -> ObjectList.all(connections.roundRobin(), Resource.POD.prefix(), pageSize, reply));
     Meter.Reading reading = meter.measure(tally, span);
-    if (tally.latency().count() == 0) {
-      throw new ExampleException(
-          name() + " at " + subject.name() + ": no list succeeded; " + tally.firstError());
-    }
     return reading.row(tally).with("nodes", cluster.size().nodes());
   }
 }

@@ -8,7 +8,6 @@ import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.Trees;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -25,11 +24,6 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
   @Override
   public String name() {
     return NAME;
-  }
-
-  @Override
-  public int valueBytes() {
-    return 0;
   }
 
   @Override
@@ -52,25 +46,17 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
       Meter.Reading reading = meter.measure(tally, span);
       compaction.cancel(false);
       caches.throwIfFailed();
-      if (tally.latency().count() == 0) {
-        throw new ExampleException(subject.name() + ": no call succeeded; " + tally.firstError());
-      }
       Latency events = caches.delays().latency();
-      Row row =
-          reading
-              .row(tally)
-              .with("nodes", cluster.size().nodes())
-              .with("eventP50Millis", events.millis(50))
-              .with("eventP99Millis", events.millis(99));
-      subject
-          .cluster()
-          .ifPresent(
-              local ->
-                  row.with(
-                      "diskMebibytes",
-                      local.members().stream().mapToLong(m -> Trees.bytes(m.dataDir())).sum()
-                          / MIB));
-      return row;
+      long diskBytes =
+          subject.ownCluster().members().stream()
+              .mapToLong(member -> Trees.bytes(member.dataDir()))
+              .sum();
+      return reading
+          .row(tally)
+          .with("nodes", cluster.size().nodes())
+          .with("eventP50Millis", events.millis(50))
+          .with("eventP99Millis", events.millis(99))
+          .with("diskMebibytes", diskBytes / MIB);
     }
   }
 

@@ -8,7 +8,6 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -38,11 +37,6 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
   }
 
   @Override
-  public int valueBytes() {
-    return 0;
-  }
-
-  @Override
   public Row run(Subject subject, Connections connections, Span span) {
     SimulatedCluster cluster = clusters.of(subject, connections);
     Meter meter = new Meter(subject);
@@ -53,10 +47,6 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
         reply -> prepare(cluster, connections, reply),
         reply -> new Start(connections, reply).begin());
     Meter.Reading reading = meter.measure(tally, span);
-    if (tally.latency().count() == 0) {
-      throw new ExampleException(
-          name() + " at " + subject.name() + ": no start succeeded; " + tally.firstError());
-    }
     return reading.row(tally).with("nodes", cluster.size().nodes());
   }
 

@@ -6,11 +6,40 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 
 /** A call with one request, at less cost for the load generator than gRPC's stubs. */
 public final class AsyncCall {
   private AsyncCall() {}
+
+  /** Reads as much of a response as the benchmark needs. */
+  @FunctionalInterface
+  public interface Decoder<A> extends MethodDescriptor.Marshaller<A> {
+    A decode(InputStream response) throws IOException;
+
+    @Override
+    default A parse(InputStream response) {
+      try {
+        return decode(response);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    @Override
+    default InputStream stream(A value) {
+      throw new UnsupportedOperationException("only responses are supported");
+    }
+  }
+
+  /** Returns the method with another decoder for its responses. */
+  public static <Q, A> MethodDescriptor<Q, A> decoding(
+      MethodDescriptor<Q, ?> method, Decoder<A> decoder) {
+    return method.toBuilder(method.getRequestMarshaller(), decoder).build();
+  }
 
   /** Starts the call. Passes all responses and the final status on the connection's thread. */
   public static <Q, A> void start(

@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -41,10 +40,6 @@ record CallWorkload(
       }
     }
     Meter.Reading reading = meter.measure(tally, span);
-    if (tally.latency().count() == 0 && tally.errors() > 0) {
-      throw new ExampleException(
-          name + " at " + subject.name() + ": no call succeeded; " + tally.firstError());
-    }
     return reading.row(tally);
   }
 

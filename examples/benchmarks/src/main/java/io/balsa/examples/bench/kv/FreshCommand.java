@@ -9,8 +9,6 @@ import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -121,21 +119,15 @@ public final class FreshCommand extends BenchCommand {
   private void compare(Report report, Load load, List<String> systems) {
     int count = chosen(rounds, 1, 3);
     Duration duration = Duration.ofSeconds(chosen(seconds, 1, load.defaultSeconds));
-    Map<String, List<Row>> results = new LinkedHashMap<>();
-    for (int round = 1; round <= count; round++) {
-      for (String system : systems) {
-        report.progress(load + ", round " + round + " of " + count + ": " + system);
-        results
-            .computeIfAbsent(system, name -> new ArrayList<>())
-            .add(round(load, system, duration));
-      }
-    }
-    Row etcd = Ratios.medians(results.getOrDefault(Subject.ETCD, List.of()));
+    Map<String, Row> results =
+        Ratios.mediansOfRounds(
+            report, load.toString(), count, systems, system -> round(load, system, duration));
+    Row etcd = results.getOrDefault(Subject.ETCD, new Row());
     results.forEach(
-        (system, rows) -> {
+        (system, medians) -> {
           Row row =
               new Row().with("workload", load.toString()).with("seconds", duration.toSeconds());
-          row.with("system", system).with(Ratios.medians(rows));
+          row.with("system", system).with(medians);
           report.add(system.equals(Subject.ETCD) ? row : withRatios(row, etcd));
         });
   }

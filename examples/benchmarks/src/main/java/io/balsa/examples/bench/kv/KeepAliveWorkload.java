@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
@@ -27,11 +26,6 @@ record KeepAliveWorkload(int clients) implements Workload {
   }
 
   @Override
-  public int valueBytes() {
-    return 0;
-  }
-
-  @Override
   public Row run(Subject subject, Connections connections, Span span) {
     try (Connections toLeader = subject.connectToLeader(Math.min(CONNECTIONS, clients))) {
       List<Long> leases = new ArrayList<>();
@@ -44,9 +38,6 @@ record KeepAliveWorkload(int clients) implements Workload {
         new KeepAlive(tally, toLeader.of(client), leases.get(client)).ask();
       }
       Meter.Reading reading = meter.measure(tally, span);
-      if (tally.latency().count() == 0) {
-        throw new ExampleException("all lease keep-alives failed; " + tally.firstError());
-      }
       return reading.row(tally);
     }
   }

@@ -3,6 +3,7 @@ package io.balsa.examples.bench.kv;
 import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.examples.process.ExampleException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +23,8 @@ public final class Meter {
   }
 
   /**
-   * Measures running clients for the given span, then stops them. Fails if a client doesn't stop within a minute.
+   * Measures running clients for the given span, then stops them. Fails if a client doesn't stop within a minute,
+   * or if all operations fail.
    *
    * <p>Then waits until the members are idle, for at most twice the span. Their CPU time therefore includes the work that
    * they have deferred, such as compactions, and this work doesn't slow down the next system.
@@ -39,6 +41,9 @@ public final class Meter {
     double seconds = (System.nanoTime() - start) / NANOS_PER_SECOND;
     long ownCpuMicros = Usage.ownCpuMicros() - ownBefore;
     tally.awaitIdle(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+    if (tally.latency().count() == 0 && tally.errors() > 0) {
+      throw new ExampleException(subject.name() + ": no call succeeded; " + tally.firstError());
+    }
     Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
     return new Reading(seconds, ownCpuMicros, before, after, writtenBefore, subject.writtenBytes());
   }

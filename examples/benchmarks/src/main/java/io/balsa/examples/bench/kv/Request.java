@@ -14,7 +14,6 @@ import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 
 /** A prepared call. The response isn't decoded: only its size is read. Immutable. */
 public record Request<Q>(MethodDescriptor<Q, Integer> method, Q message) {
@@ -73,25 +72,13 @@ public record Request<Q>(MethodDescriptor<Q, Integer> method, Q message) {
   }
 
   private static <Q, A> MethodDescriptor<Q, Integer> sized(MethodDescriptor<Q, A> method) {
-    return method.toBuilder(method.getRequestMarshaller(), new SizeOnly()).build();
+    return AsyncCall.decoding(method, Request::size);
   }
 
   /** Decodes only the size of a response. */
-  private static final class SizeOnly implements MethodDescriptor.Marshaller<Integer> {
-    @Override
-    public InputStream stream(Integer value) {
-      throw new UnsupportedOperationException("only responses are supported");
-    }
-
-    @Override
-    public Integer parse(InputStream stream) {
-      try {
-        int size = stream instanceof KnownLength ? stream.available() : 0;
-        stream.skipNBytes(size);
-        return size;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
+  private static Integer size(InputStream response) throws IOException {
+    int size = response instanceof KnownLength ? response.available() : 0;
+    response.skipNBytes(size);
+    return size;
   }
 }

@@ -139,6 +139,12 @@ public final class Subject implements AutoCloseable {
     return Optional.ofNullable(cluster);
   }
 
+  /** Like {@link #cluster}, for a benchmark that controls the members' processes. */
+  public LocalCluster ownCluster() {
+    return cluster()
+        .orElseThrow(() -> new ExampleException("this benchmark can't use a running cluster"));
+  }
+
   public Optional<Usage> usage() {
     return cluster()
         .flatMap(

@@ -26,9 +26,7 @@ import java.util.function.Supplier;
  */
 record WatchWorkload(int clients, int valueBytes) implements Workload {
   static final MethodDescriptor<WatchRequest, Integer> WATCH =
-      WatchGrpc.getWatchMethod().toBuilder(
-              WatchGrpc.getWatchMethod().getRequestMarshaller(), EventCount.MARSHALLER)
-          .build();
+      AsyncCall.decoding(WatchGrpc.getWatchMethod(), EventCount::decode);
   private static final long CREATE_SECONDS_MAX = 60;
   private static final int PREFIX = 9;
   private static final int KEYS = 1_000;

@@ -10,7 +10,10 @@ public interface Workload {
   /** Returns the number of clients or watchers. */
   int clients();
 
-  int valueBytes();
+  /** Returns the size of the values; 0 if they have no common size. */
+  default int valueBytes() {
+    return 0;
+  }
 
   /** Returns a description for the progress line. */
   default String title() {

@@ -13,10 +13,10 @@ import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.storage.rocksdb.RocksLogStore;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -106,27 +106,14 @@ public final class LogCommand extends BenchCommand {
   }
 
   private void measureCase(Report report, Path root, Batch batch) {
-    Map<String, List<Row>> results = new LinkedHashMap<>();
-    int count = chosen(rounds, 1, 3);
-    for (int round = 1; round <= count; round++) {
-      for (Map.Entry<String, LogTarget.Opener> target : targets().entrySet()) {
-        report.progress(
-            batch.payload().size()
-                + " B, "
-                + batch.entries()
-                + " in flight, round "
-                + round
-                + " of "
-                + count
-                + ": "
-                + target.getKey());
-        results
-            .computeIfAbsent(target.getKey(), name -> new ArrayList<>())
-            .add(measure(root, target.getValue(), batch));
-      }
-    }
-    Map<String, Row> medians = new LinkedHashMap<>();
-    results.forEach((name, rows) -> medians.put(name, Ratios.medians(rows)));
+    Map<String, LogTarget.Opener> targets = targets();
+    Map<String, Row> medians =
+        Ratios.mediansOfRounds(
+            report,
+            batch.payload().size() + " B, " + batch.entries() + " in flight",
+            chosen(rounds, 1, 3),
+            targets.keySet(),
+            name -> measure(root, Objects.requireNonNull(targets.get(name)), batch));
     medians.forEach((name, row) -> report.add(complete(name, row, medians, batch)));
   }
 

@@ -11,7 +11,6 @@ import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.LocalCluster;
 import io.balsa.examples.process.MemberSpec;
 import io.balsa.examples.process.Startup;
@@ -113,11 +112,7 @@ public final class RecoveryCommand extends BenchCommand {
       report.progress(single.name() + " was ready after " + (long) emptyMillis + " ms");
     }
     try (Subject subject = Subject.open(target, FLAGS)) {
-      LocalCluster cluster =
-          subject
-              .cluster()
-              .orElseThrow(
-                  () -> new ExampleException("bench recovery can't use a running cluster"));
+      LocalCluster cluster = subject.ownCluster();
       report.progress(target + ": putting " + count + " keys");
       long fillStart = System.nanoTime();
       try (Connections connections = subject.connect(6)) {

@@ -20,8 +20,6 @@ import io.balsa.examples.process.Trees;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -96,52 +94,46 @@ public final class RestoreCommand extends BenchCommand {
   public RestoreCommand() {}
 
   /** The program that creates a data directory, and the server that uses it. */
-  private record Contender(String name, Path restorer, Path server) {}
+  private record Contender(Path restorer, Installation server) {}
 
   @Override
   protected void measure(Report report) {
-    Installation balsa = Installation.find();
-    List<Contender> contenders =
-        List.of(
-            new Contender(
-                Subject.ETCD, Programs.requireOnPath("etcdutl"), Programs.requireOnPath("etcd")),
-            new Contender(Subject.BALSA, balsa.tool(), balsa.server()));
+    Installation home = Installation.find();
+    Contender balsa = new Contender(home.tool(), home);
+    Contender etcd =
+        new Contender(
+            Programs.requireOnPath("etcdutl"),
+            new Installation(home.root(), Programs.requireOnPath("etcd")));
     Path dir = Trees.temporary("balsa-restore-");
     try {
       Path file = snapshot == null ? dir.resolve("snapshot.db") : snapshot;
       if (Files.notExists(file)) {
         save(report, file);
       }
-      Map<String, List<Row>> rounds = new LinkedHashMap<>();
-      int roundCount = chosen(tries, 1, 3);
-      for (int round = 1; round <= roundCount; round++) {
-        for (Contender contender : contenders) {
-          report.progress(contender.name() + ": restore " + round + " of " + roundCount);
-          rounds
-              .computeIfAbsent(contender.name(), name -> new ArrayList<>())
-              .add(restore(contender, file, dir.resolve(contender.name())));
-        }
-      }
-      print(report, file, rounds);
+      print(
+          report,
+          file,
+          Ratios.mediansOfRounds(
+              report,
+              "restore",
+              chosen(tries, 1, 3),
+              List.of(Subject.ETCD, Subject.BALSA),
+              name -> restore(name.equals(Subject.ETCD) ? etcd : balsa, file, dir.resolve(name))));
     } finally {
       Trees.delete(dir);
     }
   }
 
-  private void print(Report report, Path file, Map<String, List<Row>> rounds) {
+  private void print(Report report, Path file, Map<String, Row> medians) {
     report.begin(COLUMNS);
-    Map<String, Row> medians = new LinkedHashMap<>();
-    rounds.forEach(
-        (name, rows) ->
-            medians.put(
-                name,
-                new Row()
-                    .with("keys", chosen(keys, 2_000, 1_000_000))
-                    .with("fileMebibytes", file.toFile().length() / MIB)
-                    .with("system", name)
-                    .with(Ratios.medians(rows))));
     medians.forEach(
-        (name, row) -> {
+        (name, figures) -> {
+          Row row =
+              new Row()
+                  .with("keys", chosen(keys, 2_000, 1_000_000))
+                  .with("fileMebibytes", file.toFile().length() / MIB)
+                  .with("system", name)
+                  .with(figures);
           if (name.equals(Subject.BALSA)) {
             Row etcd = medians.getOrDefault(Subject.ETCD, row);
             row.with("toTotal", Ratios.of(row, etcd, "totalSeconds"))
@@ -180,8 +172,7 @@ public final class RestoreCommand extends BenchCommand {
         skipsHashCheck ? new String[] {"--skip-hash-check"} : new String[0]);
     double restoreSeconds = secondsSince(start);
     long started = System.nanoTime();
-    ProcessRef running =
-        new Installation(Installation.rootDir(), contender.server()).start(cluster, member);
+    ProcessRef running = contender.server().start(cluster, member);
     try {
       Startup.awaitHealthy(Map.of(member, running), READY_DEADLINE);
       double startSeconds = secondsSince(started);

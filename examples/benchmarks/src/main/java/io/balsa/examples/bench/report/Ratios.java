@@ -1,9 +1,13 @@
 package io.balsa.examples.bench.report;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /** Computes the medians of all rounds, and the ratios between systems. */
 public final class Ratios {
@@ -29,6 +33,25 @@ public final class Ratios {
       rounds.forEach(round -> round.figure(name).ifPresent(values::add));
       medians.with(name, median(values));
     }
+    return medians;
+  }
+
+  /** Measures the systems in turn for the given number of rounds, and returns the medians of each system. */
+  public static Map<String, Row> mediansOfRounds(
+      Report report,
+      String title,
+      int rounds,
+      Collection<String> systems,
+      Function<String, Row> measure) {
+    Map<String, List<Row>> results = new LinkedHashMap<>();
+    for (int round = 1; round <= rounds; round++) {
+      for (String system : systems) {
+        report.progress(title + ", round " + round + " of " + rounds + ": " + system);
+        results.computeIfAbsent(system, name -> new ArrayList<>()).add(measure.apply(system));
+      }
+    }
+    Map<String, Row> medians = new LinkedHashMap<>();
+    results.forEach((system, rows) -> medians.put(system, medians(rows)));
     return medians;
   }
 
