@@ -66,7 +66,6 @@ public final class FileSnapshotStore implements SnapshotStore {
   private static final String SUFFIX = ".snapshot";
   private static final String TEMPORARY_SUFFIX = SUFFIX + ".tmp";
 
-  /** Format 1 had no file {@code store}, and its snapshots contained no store id. */
   private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa snapshots", 2);
 
   private final Disk disk;
@@ -116,26 +115,11 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private static long identify(Disk disk, Path directory) throws IOException {
     List<String> committed = named(disk, directory, SUFFIX);
-    if (!committed.isEmpty()) {
-      checkNotFormat1(disk, directory.resolve(committed.get(0)));
-    }
     StoreFormatFile format = StoreFormatFile.open(disk, directory, KIND, !committed.isEmpty());
     if (format.isNew()) {
       format.markCreated();
     }
     return format.id();
-  }
-
-  /** Reports a store of format 1, which has no file {@code store}. Otherwise, the file would be reported as lost. */
-  private static void checkNotFormat1(Disk disk, Path snapshot) throws IOException {
-    if (!disk.exists(snapshot.resolveSibling("store"))
-        && !disk.exists(snapshot.resolveSibling("store.new"))) {
-      try (DiskFile file = disk.open(snapshot, Disk.Access.READ)) {
-        SnapshotLayout.readHeader(new DataInputStream(FileStreams.input(file)));
-      } catch (IOException e) {
-        throw failure(snapshot, e);
-      }
-    }
   }
 
   private static List<String> named(Disk disk, Path directory, String suffix) throws IOException {

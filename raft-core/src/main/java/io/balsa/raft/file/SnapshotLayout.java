@@ -48,7 +48,6 @@ final class SnapshotLayout {
    * The file size follows from the counts in the trailer, so truncation is detected without reading the whole file.
    */
 
-  /** Version 2 added the store id to the header. */
   static final int VERSION = 2;
 
   static final int CHUNK_BYTES_MAX = 64 * 1024;

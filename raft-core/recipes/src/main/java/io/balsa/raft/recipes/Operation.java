@@ -73,10 +73,6 @@ final class Operation {
     return name;
   }
 
-  Method method() {
-    return method;
-  }
-
   boolean isQuery() {
     return isQuery;
   }

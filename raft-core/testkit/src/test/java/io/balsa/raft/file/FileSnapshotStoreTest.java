@@ -122,23 +122,6 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
         .hasMessageContaining("format 3, written by a newer");
   }
 
-  /** Version 1 had no {@code store} file, so its absence is not corruption there. */
-  @Test
-  void olderFormatIsRejectedAsOldNotCorrupt() throws Exception {
-    save(META, content(5, 40));
-    store.close();
-    try (RandomAccessFile out = new RandomAccessFile(file().toFile(), "rw")) {
-      out.seek(8);
-      out.writeInt(1);
-    }
-    Files.delete(directory().resolve("store"));
-    assertThatThrownBy(() -> FileSnapshotStore.at(directory()))
-        .isInstanceOf(StorageException.class)
-        .hasMessageContaining("format 1, written by an older");
-    Files.delete(file());
-    store = FileSnapshotStore.at(directory());
-  }
-
   /** A valid snapshot of another store may belong to another cluster, even if it ends at the same entry. */
   @Test
   void snapshotOfAnotherStoreIsRejected() throws Exception {

@@ -121,11 +121,4 @@ public final class RandomBatches {
   private static NodeId node(int number) {
     return NodeId.of("n" + number);
   }
-
-  /** Returns false if the entry is a command whose payload was generated for a different group or entry id. */
-  public static boolean belongs(GroupId group, Entry entry) {
-    return entry.kind() != Entry.Kind.COMMAND
-        || entry.payload().isEmpty()
-        || entry.payload().startsWith(Bytes.utf8(group + "/" + entry.id() + "/"));
-  }
 }

@@ -66,11 +66,6 @@ final class SimApplier<S extends StateMachine<?>> {
     return stateMachine;
   }
 
-  /** Returns whether the applier has applied all entries and installed all snapshots that it received. */
-  boolean isIdle() {
-    return !busy && tasks.isEmpty();
-  }
-
   void stall(long nanos) {
     stall.begin(nanos);
   }
