@@ -5,7 +5,6 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.KeySpan;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.ByteText;
-import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthRoleAddRequest;
@@ -16,7 +15,6 @@ import io.balsa.kv.proto.AuthRoleListRequest;
 import io.balsa.kv.proto.AuthRoleRevokePermissionRequest;
 import io.balsa.kv.proto.Permission;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
@@ -45,10 +43,7 @@ public final class RoleCommand {
         client
             .stub(AuthGrpc::newBlockingStub)
             .roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
-    client
-        .printer()
-        .print(Reply.of(response, response.getHeader()).line("Role " + role + " created"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "Role " + role + " created");
   }
 
   @Command(name = "delete", description = "Deletes a role.", mixinStandardHelpOptions = true)
@@ -57,10 +52,7 @@ public final class RoleCommand {
         client
             .stub(AuthGrpc::newBlockingStub)
             .roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(role).build());
-    client
-        .printer()
-        .print(Reply.of(response, response.getHeader()).line("Role " + role + " deleted"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "Role " + role + " deleted");
   }
 
   @Command(name = "list", description = "Lists all roles.", mixinStandardHelpOptions = true)
@@ -72,13 +64,7 @@ public final class RoleCommand {
         .print(
             Reply.of(response, response.getHeader())
                 .simple(text -> response.getRolesList().forEach(text::line))
-                .fields(
-                    text ->
-                        text.value(
-                            "Roles",
-                            response.getRolesList().stream()
-                                .map(QuotedText::quote)
-                                .collect(Collectors.joining(" ")))));
+                .fields(text -> text.value("Roles", UserCommand.quoted(response.getRolesList()))));
     return 0;
   }
 
@@ -146,10 +132,7 @@ public final class RoleCommand {
                             .setKey(span.key())
                             .setRangeEnd(span.end()))
                     .build());
-    client
-        .printer()
-        .print(Reply.of(response, response.getHeader()).line("Role " + role + " updated"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "Role " + role + " updated");
   }
 
   @Command(
@@ -184,12 +167,10 @@ public final class RoleCommand {
             : span.end().equals(OPEN_END)
                 ? "range [" + key + ", <open ended>"
                 : "range [" + key + ", " + ByteText.decode(span.end()) + ")";
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .line("Permission of " + revoked + " is revoked from role " + role));
-    return 0;
+    return client.confirm(
+        response,
+        response.getHeader(),
+        "Permission of " + revoked + " is revoked from role " + role);
   }
 
   /** As in etcdctl, a permission for the empty key applies to the key with a single zero byte. */

@@ -77,10 +77,7 @@ public final class UserCommand {
                     .setPassword(password)
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(hasNoPassword))
                     .build());
-    client
-        .printer()
-        .print(Reply.of(response, response.getHeader()).line("User " + name + " created"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "User " + name + " created");
   }
 
   private static String password(Client client, String user, boolean isInteractive)
@@ -113,8 +110,7 @@ public final class UserCommand {
                     .setName(user)
                     .setPassword(password)
                     .build());
-    client.printer().print(Reply.of(response, response.getHeader()).line("Password updated"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "Password updated");
   }
 
   @Command(name = "delete", description = "Deletes a user.", mixinStandardHelpOptions = true)
@@ -123,10 +119,7 @@ public final class UserCommand {
         client
             .stub(AuthGrpc::newBlockingStub)
             .userDelete(AuthUserDeleteRequest.newBuilder().setName(user).build());
-    client
-        .printer()
-        .print(Reply.of(response, response.getHeader()).line("User " + user + " deleted"));
-    return 0;
+    return client.confirm(response, response.getHeader(), "User " + user + " deleted");
   }
 
   @Command(name = "list", description = "Lists all users.", mixinStandardHelpOptions = true)
@@ -142,7 +135,7 @@ public final class UserCommand {
     return 0;
   }
 
-  private static String quoted(List<String> names) {
+  static String quoted(List<String> names) {
     return names.stream().map(QuotedText::quote).collect(Collectors.joining(" "));
   }
 
@@ -194,12 +187,8 @@ public final class UserCommand {
             .stub(AuthGrpc::newBlockingStub)
             .userGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .line("Role " + role + " is granted to user " + user));
-    return 0;
+    return client.confirm(
+        response, response.getHeader(), "Role " + role + " is granted to user " + user);
   }
 
   @Command(
@@ -215,11 +204,7 @@ public final class UserCommand {
             .stub(AuthGrpc::newBlockingStub)
             .userRevokeRole(
                 AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .line("Role " + role + " is revoked from user " + user));
-    return 0;
+    return client.confirm(
+        response, response.getHeader(), "Role " + role + " is revoked from user " + user);
   }
 }

@@ -1,10 +1,13 @@
 package io.balsa.kv.ctl.client;
 
+import com.google.protobuf.Message;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.MemberListRequest;
+import io.balsa.kv.proto.ResponseHeader;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -83,6 +86,12 @@ public final class Client {
 
   public Printer printer() {
     return new Printer(out(), format, isHex);
+  }
+
+  /** Prints a response that the format "simple" shows as one line, and returns the exit code of success. */
+  public int confirm(Message response, ResponseHeader header, String line) {
+    printer().print(Reply.of(response, header).line(line));
+    return 0;
   }
 
   /** Returns the output for text that isn't a response. */

@@ -1,7 +1,6 @@
 package io.balsa.kv.ctl.cluster;
 
 import io.balsa.kv.ctl.client.Client;
-import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.DowngradeRequest.DowngradeAction;
 import io.balsa.kv.proto.DowngradeResponse;
@@ -43,19 +42,16 @@ public final class DowngradeCommand {
         client
             .stub(MaintenanceGrpc::newBlockingStub)
             .downgrade(DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .line(
-                    "Downgrade %s success, cluster version %s"
-                        .formatted(
-                            switch (action) {
-                              case VALIDATE -> "validate";
-                              case ENABLE -> "enable";
-                              default -> "cancel";
-                            },
-                            response.getVersion())));
-    return 0;
+    return client.confirm(
+        response,
+        response.getHeader(),
+        "Downgrade %s success, cluster version %s"
+            .formatted(
+                switch (action) {
+                  case VALIDATE -> "validate";
+                  case ENABLE -> "enable";
+                  default -> "cancel";
+                },
+                response.getVersion()));
   }
 }

@@ -3,7 +3,6 @@ package io.balsa.kv.ctl.cluster;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Ids;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
@@ -46,15 +45,11 @@ public final class MoveLeaderCommand implements Callable<Integer> {
       }
       response = askLeader(request);
     }
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .line(
-                    "Leadership transferred from %s to %s"
-                        .formatted(
-                            Long.toHexString(leader), Long.toHexString(request.getTargetID()))));
-    return 0;
+    return client.confirm(
+        response,
+        response.getHeader(),
+        "Leadership transferred from %s to %s"
+            .formatted(Long.toHexString(leader), Long.toHexString(request.getTargetID())));
   }
 
   /** In a cluster of etcd, only the leader accepts the call. */

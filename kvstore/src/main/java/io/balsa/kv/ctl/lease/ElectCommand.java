@@ -5,8 +5,6 @@ import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.CampaignResponse;
@@ -96,13 +94,7 @@ public final class ElectCommand implements Callable<Integer> {
               .build();
       CampaignResponse won =
           running.call(() -> client.stream(ElectionGrpc::newBlockingStub).campaign(request));
-      client
-          .printer()
-          .print(
-              Replies.of(
-                  client
-                      .stub(KVGrpc::newBlockingStub)
-                      .range(RangeRequest.newBuilder().setKey(won.getLeader().getKey()).build())));
+      session.printKey(won.getLeader().getKey());
       stop.expect();
       session.awaitStop(stop);
     }

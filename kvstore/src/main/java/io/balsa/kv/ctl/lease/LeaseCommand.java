@@ -86,11 +86,7 @@ public final class LeaseCommand {
         client
             .stub(LeaseGrpc::newBlockingStub)
             .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader()).line("lease %016x revoked".formatted(lease)));
-    return 0;
+    return client.confirm(response, response.getHeader(), "lease %016x revoked".formatted(lease));
   }
 
   @Command(

@@ -1,12 +1,8 @@
 package io.balsa.kv.ctl.lease;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
-import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.ByteText;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.lock.LockGrpc;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
@@ -67,21 +63,11 @@ public final class LockCommand implements Callable<Integer> {
       if (!program.isEmpty()) {
         return run(lock);
       }
-      print(lock.getKey());
+      session.printKey(lock.getKey());
       stop.expect();
       session.awaitStop(stop);
       return 0;
     }
-  }
-
-  private void print(ByteString key) {
-    client
-        .printer()
-        .print(
-            Replies.of(
-                client
-                    .stub(KVGrpc::newBlockingStub)
-                    .range(RangeRequest.newBuilder().setKey(key).build())));
   }
 
   private int run(LockResponse lock) throws IOException, InterruptedException {

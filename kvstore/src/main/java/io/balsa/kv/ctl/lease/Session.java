@@ -1,11 +1,15 @@
 package io.balsa.kv.ctl.lease;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
+import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -60,6 +64,12 @@ final class Session implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Prints the key with which this session holds a lock or leads an election. */
+  void printKey(ByteString key) {
+    RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
+    client.printer().print(Replies.of(client.stub(KVGrpc::newBlockingStub).range(request)));
   }
 
   long lease() {
