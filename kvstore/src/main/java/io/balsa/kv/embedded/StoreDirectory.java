@@ -1,16 +1,15 @@
 package io.balsa.kv.embedded;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.state.store.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The directory of an embedded store, with a subdirectory for each member. The file {@code ports} contains the members'
@@ -73,10 +72,8 @@ final class StoreDirectory implements AutoCloseable {
     if (!isTemporary) {
       return;
     }
-    try (Stream<Path> files = Files.walk(dir)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      FileTree.delete(dir);
     } catch (IOException e) {
       throw new UncheckedIOException("can't delete the temporary directory " + dir, e);
     }

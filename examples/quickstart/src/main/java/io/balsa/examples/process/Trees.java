@@ -1,5 +1,6 @@
 package io.balsa.examples.process;
 
+import io.balsa.kv.state.store.FileTree;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,8 +8,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 
 /** Operations on directory trees. */
@@ -63,14 +62,8 @@ public final class Trees {
 
   /** Deletes the directory and its content, if it exists. */
   public static void delete(Path dir) {
-    if (!Files.exists(dir)) {
-      return;
-    }
-    try (Stream<Path> paths = Files.walk(dir)) {
-      List<Path> deepestFirst = paths.sorted(Comparator.reverseOrder()).toList();
-      for (Path path : deepestFirst) {
-        Files.deleteIfExists(path);
-      }
+    try {
+      FileTree.delete(dir);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -101,15 +101,30 @@ public final class SnapshotEncoder implements AutoCloseable {
             BlockChecksums.bytesFor(checksummedBytes()),
             () -> new ByteArrayInputStream(checksums.finish()));
     // Created lazily: the checksums are complete only when the parts before them have been read.
-    return new SequenceInputStream(
-        new LazyStreams(
-            List.<Supplier<InputStream>>of(
-                    () ->
-                        checksums.checksumming(
-                            new SequenceInputStream(new FileStreams(parts.iterator()))),
-                    () -> new SequenceInputStream(new FileStreams(List.of(last).iterator())),
-                    () -> new ByteArrayInputStream(END))
-                .iterator()));
+    return concat(
+        List.of(
+            () ->
+                checksums.checksumming(concat(parts.stream().map(SnapshotEncoder::entry).toList())),
+            entry(last),
+            () -> new ByteArrayInputStream(END)));
+  }
+
+  private static InputStream concat(List<Supplier<InputStream>> streams) {
+    return new SequenceInputStream(new LazyStreams(streams.iterator()));
+  }
+
+  /** Returns the header, content and padding of a file. Opens the file on demand. */
+  private static Supplier<InputStream> entry(StoreBackup.Part part) {
+    return () -> {
+      InputStream header = new ByteArrayInputStream(TarHeader.of(part.name(), part.bytes()));
+      InputStream padding = new ByteArrayInputStream(new byte[TarHeader.padding(part.bytes())]);
+      try {
+        return new SequenceInputStream(
+            header, new SequenceInputStream(part.content().open(), padding));
+      } catch (IOException e) {
+        throw new UncheckedIOException("can't open " + part.name(), e);
+      }
+    };
   }
 
   @Override
@@ -128,33 +143,6 @@ public final class SnapshotEncoder implements AutoCloseable {
     @Override
     public InputStream nextElement() {
       return left.next().get();
-    }
-  }
-
-  /** Returns the header, content and padding of each file. Opens files on demand. */
-  private static final class FileStreams implements Enumeration<InputStream> {
-    private final Iterator<StoreBackup.Part> parts;
-
-    FileStreams(Iterator<StoreBackup.Part> parts) {
-      this.parts = parts;
-    }
-
-    @Override
-    public boolean hasMoreElements() {
-      return parts.hasNext();
-    }
-
-    @Override
-    public InputStream nextElement() {
-      StoreBackup.Part part = parts.next();
-      InputStream header = new ByteArrayInputStream(TarHeader.of(part.name(), part.bytes()));
-      InputStream padding = new ByteArrayInputStream(new byte[TarHeader.padding(part.bytes())]);
-      try {
-        return new SequenceInputStream(
-            header, new SequenceInputStream(part.content().open(), padding));
-      } catch (IOException e) {
-        throw new UncheckedIOException("can't open " + part.name(), e);
-      }
     }
   }
 }

@@ -10,16 +10,17 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * A snapshot of a RocksDB store. Its files are hard links in a checkpoint directory. They are streamed one after
+ * A snapshot or backup of a RocksDB store. Its files are hard links in a checkpoint directory. They are streamed one after
  * another with bounded memory. Not thread-safe.
  */
-final class RocksCheckpoint implements Snapshot {
+final class RocksCheckpoint implements Snapshot, StoreBackup {
   /*
    *   +-----------+-----------+-----------------------------------------------+-----
    *   | magic (8) | files (4) | name (UTF) | size (8) | bytes ... | CRC32C (4) | ...
@@ -40,19 +41,35 @@ final class RocksCheckpoint implements Snapshot {
   }
 
   @Override
-  public void writeTo(DataOutputStream sink) throws IOException {
-    List<Path> files;
-    try (Stream<Path> entries = Files.list(dir)) {
-      files = entries.sorted().toList();
+  public List<Part> parts() {
+    try {
+      return listParts();
+    } catch (IOException e) {
+      throw new StorageException("can't list the backup in " + dir, e);
     }
+  }
+
+  private List<Part> listParts() throws IOException {
+    List<Part> parts = new ArrayList<>();
+    try (Stream<Path> entries = Files.list(dir)) {
+      for (Path file : entries.sorted().toList()) {
+        String name = file.getFileName().toString();
+        parts.add(new Part(name, Files.size(file), () -> ChecksummedFiles.open(file)));
+      }
+      return parts;
+    }
+  }
+
+  @Override
+  public void writeTo(DataOutputStream sink) throws IOException {
+    List<Part> parts = listParts();
     sink.writeLong(MAGIC);
-    sink.writeInt(files.size());
-    for (Path file : files) {
-      long size = Files.size(file);
-      sink.writeUTF(file.getFileName().toString());
-      sink.writeLong(size);
-      try (InputStream in = ChecksummedFiles.open(file)) {
-        sink.writeInt(copy(in, sink, size));
+    sink.writeInt(parts.size());
+    for (Part part : parts) {
+      sink.writeUTF(part.name());
+      sink.writeLong(part.bytes());
+      try (InputStream in = part.content().open()) {
+        sink.writeInt(copy(in, sink, part.bytes()));
       }
     }
   }

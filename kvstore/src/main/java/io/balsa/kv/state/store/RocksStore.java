@@ -203,7 +203,7 @@ public final class RocksStore implements OrderedStore {
 
   @Override
   public StoreBackup backup() {
-    return new RocksBackup(checkpoint());
+    return new RocksCheckpoint(checkpoint());
   }
 
   private synchronized Path checkpoint() {
