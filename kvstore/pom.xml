@@ -334,6 +334,8 @@
                 <include>io/balsa/kv/server/EarlyAcknowledgementBug.class</include>
                 <include>io/balsa/kv/server/PlantedBug.class</include>
                 <include>io/balsa/kv/server/PlantedBug$*.class</include>
+                <include>io/balsa/kv/server/ReplicaWithBug.class</include>
+                <include>io/balsa/kv/server/SourcePatch.class</include>
               </includes>
             </configuration>
           </execution>

@@ -1,13 +1,22 @@
 package io.balsa.kv.server;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
-/** Runs the server with a {@link PlantedBug}. The first argument names the bug, the others are the server's flags. */
+/**
+ * Runs the server with a {@link PlantedBug}. The arguments are the bug's name, the repository's root, a directory for compiled
+ * patches, and the server's flags.
+ */
 public final class BuggyMain {
   private BuggyMain() {}
 
-  public static void main(String[] args) {
-    int code = BalsaMain.run(List.of(args).subList(1, args.length), PlantedBug.valueOf(args[0]));
+  public static void main(String[] args) throws IOException, ReflectiveOperationException {
+    PlantedBug bug = PlantedBug.valueOf(args[0]);
+    for (SourcePatch patch : bug.patches()) {
+      patch.apply(Path.of(args[1]), Path.of(args[2]));
+    }
+    int code = BalsaMain.run(List.of(args).subList(3, args.length), bug);
     if (code != 0) {
       System.exit(code);
     }

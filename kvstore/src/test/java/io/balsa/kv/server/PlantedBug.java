@@ -18,6 +18,8 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +65,73 @@ enum PlantedBug implements MemberComponents {
     public KvStateMachine state(Path dir, KvStateConfig config) {
       return RevisionLossBug.open(dir, config);
     }
+  },
+
+  /** A starting member serves clients from the last flush of its state. */
+  SERVES_OLD_STATE {
+    @Override
+    List<SourcePatch> patches() {
+      return List.of(
+          patch("request.ReadinessGate", Map.of("boolean isOpen;", "boolean isOpen = true;")),
+          new SourcePatch(
+              "raft-core",
+              "io.balsa.raft.protocol.CoreState",
+              Map.of("if (log.matches(commitHint))", "if (false)")));
+    }
+  },
+
+  /** A call needs no permission if authentication was disabled when its headers arrived. */
+  PERMISSION_AT_HEADERS {
+    @Override
+    List<SourcePatch> patches() {
+      String open = "rule.kind() == CallPermissions.Kind.OPEN";
+      String early = " || (rule.kind() != CallPermissions.Kind.PER_WATCH && !auth.get().enabled())";
+      return List.of(patch("auth.AuthInterceptor", Map.of(open, open + early)));
+    }
+  },
+
+  /** A watch keeps the permissions that its user had when it was created. */
+  WATCH_KEEPS_PERMISSION {
+    @Override
+    List<SourcePatch> patches() {
+      return List.of(
+          patch("auth.AuthInterceptor", Map.of("Permissions.of(later, ", "Permissions.of(now, ")));
+    }
+  },
+
+  /** Voters can be removed while their successors have no data, until a single copy is left. */
+  REMOVAL_LEAVES_ONE_COPY {
+    @Override
+    List<SourcePatch> patches() {
+      return List.of(
+          patch(
+              "members.MemberRules",
+              Map.of(
+                  "settings.strict()", "false",
+                  "majorityOf(voters + pendingVoters)", "0")));
+    }
+  },
+
+  /** The cache of log entries has a fixed size, whatever the size of the heap. */
+  CACHE_IGNORES_HEAP {
+    @Override
+    List<SourcePatch> patches() {
+      return List.of(
+          patch(
+              "server.config.ServerConfig",
+              Map.of(
+                  ".entryCacheBytesMax(memory.bytes(Part.LOG_ENTRIES))",
+                  ".entryCacheBytesMax(64 << 20)")));
+    }
   };
+
+  List<SourcePatch> patches() {
+    return List.of();
+  }
+
+  private static SourcePatch patch(String className, Map<String, String> edits) {
+    return new SourcePatch("kvstore", "io.balsa.kv." + className, edits);
+  }
 
   /** Doesn't wait for the read barrier. */
   private static final class UnconfirmedReads extends ReplicaWithBug {

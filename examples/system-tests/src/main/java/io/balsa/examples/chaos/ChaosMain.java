@@ -95,11 +95,8 @@ public final class ChaosMain implements Callable<Integer> {
   @Option(
       names = "--bug",
       paramLabel = "NAME",
-      description = {
-        "Run a server with a planted bug, which the checks must detect: reply-before-fsync,",
-        "read-without-quorum, update-ignores-revision, watch-skips-at-compaction,",
-        "revision-not-restored."
-      })
+      description =
+          "Run a server with a planted bug that the checks must detect; see docs/testing.md.")
   private String bug = "";
 
   @Option(
@@ -167,7 +164,7 @@ public final class ChaosMain implements Callable<Integer> {
     boolean terminal = Boolean.getBoolean("balsa.terminal");
     Installation home = Installation.find();
     ServerCommand server =
-        bug.isEmpty() ? ServerCommand.regular(home) : ServerCommand.withBug(home, bug);
+        bug.isEmpty() ? ServerCommand.regular(home) : ServerCommand.withBug(home, bug, dir);
     ChaosReport report = ChaosRun.run(plan, server, new Progress(writer, terminal));
     String text = report.toString();
     writer.println();

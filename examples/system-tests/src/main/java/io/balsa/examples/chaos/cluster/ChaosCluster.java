@@ -198,14 +198,14 @@ public final class ChaosCluster implements AutoCloseable {
       return;
     }
     boolean hasReason = isModified(member) || mayExit.contains(member.name());
-    List<String> log = LogTail.of(member.logFile());
-    if (!hasReason || log.stream().anyMatch(line -> line.contains("OutOfMemoryError"))) {
+    Optional<String> outOfMemory =
+        LogTail.of(member.logFile()).stream()
+            .filter(line -> line.contains("OutOfMemoryError"))
+            .findFirst();
+    if (!hasReason || outOfMemory.isPresent()) {
+      String reason = outOfMemory.orElse(LogTail.latestMessage(member.logFile()));
       unexpectedExits.add(
-          "%s exited with code %d: %s"
-              .formatted(
-                  member.name(),
-                  last.process().exitValue(),
-                  LogTail.latestMessage(member.logFile())));
+          member.name() + " exited with code " + last.process().exitValue() + ": " + reason);
     }
   }
 

@@ -27,7 +27,7 @@ public record ServerCommand(List<String> words) {
    * Returns a server with a planted bug, such as {@code reply-before-fsync}. Needs the tests jar of balsa-kv. The class path
    * begins like that of the regular server, so that the server starts as quickly, from the same class archive.
    */
-  public static ServerCommand withBug(Installation home, String bug) {
+  public static ServerCommand withBug(Installation home, String bug, Path runDir) {
     Path jars = home.root().resolve("examples/system-tests/target/dist/lib");
     Path server = home.root().resolve("kvstore/target/dist/lib");
     String script =
@@ -40,7 +40,16 @@ public record ServerCommand(List<String> words) {
     String classPath = sortedJars(server) + ":" + testsJar(jars);
     String name = bug.toUpperCase(Locale.ROOT).replace('-', '_');
     return new ServerCommand(
-        List.of("sh", "-c", script, server.toString(), classPath, BUGGY_MAIN, name));
+        List.of(
+            "sh",
+            "-c",
+            script,
+            server.toString(),
+            classPath,
+            BUGGY_MAIN,
+            name,
+            home.root().toString(),
+            runDir.resolve("patched").toString()));
   }
 
   private static String sortedJars(Path dir) {

@@ -33,7 +33,6 @@ import java.util.function.LongConsumer;
 record Read<Q, R>(
     String name, MethodDescriptor<Q, R> method, Q request, Function<R, OptionalLong> revision) {
   private static final long DEADLINE_SECONDS = 10;
-  private static final int RESPONSES_MAX = 200;
 
   /** As the key and the end of a range, selects all keys. */
   private static final ByteString ALL = KvWire.bytes("\0");
@@ -112,7 +111,7 @@ record Read<Q, R>(
           }
         },
         new Metadata());
-    call.request(equals(WATCH) ? RESPONSES_MAX : 1);
+    call.request(Integer.MAX_VALUE);
     return () -> {
       call.sendMessage(request);
       call.halfClose();
