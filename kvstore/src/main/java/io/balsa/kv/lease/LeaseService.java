@@ -191,32 +191,20 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private CompletableFuture<LeaseKeepAliveResponse> renewLocally(
       LeaseKeepAliveRequest request, @Nullable Caller caller) {
     long id = request.getID();
-    return renew(id, caller)
+    return lessor
+        .renew(id, () -> authorizeRenewal(id, caller))
         .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
   }
 
   /** Like revoking a lease, renewing it requires write access to all its keys. */
-  private CompletableFuture<Long> renew(long lease, @Nullable Caller caller) {
-    Permissions access;
-    try {
-      access = Permissions.of(auth.get(), caller);
-    } catch (KvException denied) {
-      return CompletableFuture.failedFuture(denied);
-    }
+  private CompletableFuture<Void> authorizeRenewal(long lease, @Nullable Caller caller) {
+    Permissions access = Permissions.of(auth.get(), caller);
     if (access.isRoot()) {
-      return lessor.renew(lease);
-    }
-    if (!router.replica().status().isLeader()) {
-      // The leader checks the permission, because this member's state may be older.
-      return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
+      return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<List<ByteString>> keys = new CompletableFuture<>();
     reads.read(keys, () -> leases.keys(lease));
-    return keys.thenCompose(
-        attached -> {
-          access.writeKeys(attached);
-          return lessor.renew(lease);
-        });
+    return keys.thenAccept(access::writeKeys);
   }
 
   @Override

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -210,9 +211,14 @@ public final class Lessor implements ApplyListener {
   /**
    * Renews a lease. Completes with the lease's TTL in seconds, or with 0 if the lease doesn't exist. For an expired
    * lease, completes with 0 after the revocation. Fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead.
+   *
+   * @param permission starts a check whose failure prevents the renewal. It is called when this member has applied all
+   *     entries that were committed before this call
    */
-  public CompletableFuture<Long> renew(long id) {
-    return leadership.confirm().thenCompose(term -> renewAsLeader(id, term));
+  public CompletableFuture<Long> renew(long id, Supplier<CompletableFuture<Void>> permission) {
+    return leadership
+        .confirm()
+        .thenCompose(term -> permission.get().thenCompose(permitted -> renewAsLeader(id, term)));
   }
 
   private CompletableFuture<Long> renewAsLeader(long id, long term) {

@@ -27,12 +27,14 @@ public final class LeadershipMover {
    */
   public static CompletableFuture<MoveLeaderResponse> to(
       MemberId target, MemberContext member, @Nullable Caller caller) {
-    // Even the leader may not have applied a change of users that another member has acknowledged.
-    CompletableFuture<Void> barrier =
-        member.state().auth().enabled() && member.replica().status().isLeader()
-            ? member.router().readBarrier()
-            : CompletableFuture.completedFuture(null);
-    return barrier
+    if (!member.replica().status().isLeader()) {
+      return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
+    }
+    // Even the leader may not have applied an entry that another member has acknowledged, such as
+    // the one that enables authentication.
+    return member
+        .router()
+        .readBarrier()
         .thenRun(() -> member.requireRoot(caller))
         .thenCompose(permitted -> transfer(target, member.replica()));
   }

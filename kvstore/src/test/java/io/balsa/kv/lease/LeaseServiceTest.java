@@ -26,6 +26,7 @@ import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.contract.RecordingInbound;
@@ -44,6 +45,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.LongStream;
@@ -344,6 +346,21 @@ class LeaseServiceTest {
     state.addListener(follower.lessor);
     follower.setLeader(true);
     assertThat(answer.get(20, TimeUnit.SECONDS).getGrantedTTL()).isEqualTo(100);
+  }
+
+  @Test
+  void renewalIsCheckedAgainstUsersThatLeaderAppliesDuringConfirmation() throws Exception {
+    var unused = leader.stub().leaseGrant(grant(7, 100));
+    assertThat(keepAlive(follower, 7)).hasSize(1);
+    leader.replica.holdBarriers(true);
+    FutureTask<?> renewal = new FutureTask<>(() -> keepAlive(follower, 7));
+    new Thread(renewal).start();
+    while (leader.replica.heldBarriers() == 0 && !renewal.isDone()) {
+      LockSupport.parkNanos(1_000_000);
+    }
+    AuthCommandBuilders.rootAndEnable().forEach(change -> log.append(CommandCodec.encode(change)));
+    leader.replica.holdBarriers(false);
+    assertThatThrownBy(renewal::get).hasMessageContaining("user name is empty");
   }
 
   @Test

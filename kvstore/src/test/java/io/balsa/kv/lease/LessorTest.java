@@ -22,11 +22,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the lessor with the real state machine and a manual clock. */
 class LessorTest {
+  private static final Supplier<CompletableFuture<Void>> PERMITTED =
+      () -> CompletableFuture.completedFuture(null);
   private static final LeaseConfig CONFIG = LeaseConfig.of(Duration.ofSeconds(1));
 
   private final KvStateMachine state =
@@ -112,7 +115,7 @@ class LessorTest {
     nanos += Duration.ofMinutes(1).toNanos();
     lessor.tick();
     assertThat(exists(7)).isTrue();
-    assertThat(lessor.renew(7).join()).isEqualTo(10);
+    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(10);
     advance(10_300);
     assertThat(exists(7)).isFalse();
   }
@@ -185,7 +188,7 @@ class LessorTest {
         advance(standbyLessor, 500);
       } while (standbyLessor.timeToLive(7).join().orElseThrow().remainingSeconds() > 0);
       advance(standbyLessor, 60_000);
-      CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7);
+      CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7, PERMITTED);
       follow(
           standbyLog,
           FollowedChanges.newBuilder().setPromoteAt(standby.events().currentRevision()));
@@ -209,7 +212,7 @@ class LessorTest {
     grant(7, 10);
     advance(9_000);
     int logSize = log.commands.size();
-    assertThat(lessor.renew(7).join()).isEqualTo(10);
+    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(10);
     assertThat(log.commands).hasSize(logSize);
     advance(9_999);
     assertThat(exists(7)).isTrue();
@@ -220,7 +223,7 @@ class LessorTest {
   @Test
   void renewalOfUnknownLeaseReturnsZero() {
     lead();
-    assertThat(lessor.renew(99).join()).isZero();
+    assertThat(lessor.renew(99, PERMITTED).join()).isZero();
   }
 
   @Test
@@ -242,7 +245,7 @@ class LessorTest {
     stepDown();
     advance(60_000);
     assertThat(exists(7)).isTrue();
-    assertFailsWith(lessor.renew(7), KvError.NOT_LEADER);
+    assertFailsWith(lessor.renew(7, PERMITTED), KvError.NOT_LEADER);
     assertFailsWith(lessor.timeToLive(7), KvError.NOT_LEADER);
   }
 
@@ -256,7 +259,7 @@ class LessorTest {
     lead();
     grant(7, 10);
     replica.holdBarriers(true);
-    CompletableFuture<Long> renewal = lessor.renew(7);
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
     assertThat(renewal).isNotDone();
     // The member has stepped down without notifying the lessor, and the barrier passes through the
     // new leader.
@@ -286,7 +289,7 @@ class LessorTest {
     grant(7, 10);
     replica.holdProposals(true);
     advance(10_500);
-    CompletableFuture<Long> renewal = lessor.renew(7);
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
     assertThat(renewal).isNotDone();
     assertThat(exists(7)).isTrue();
     replica.holdProposals(false);
@@ -300,7 +303,7 @@ class LessorTest {
     grant(7, 10);
     replica.holdProposals(true);
     advance(10_500);
-    CompletableFuture<Long> renewal = lessor.renew(7);
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
     stepDown();
     assertFailsWith(renewal, KvError.LEADER_CHANGED);
   }
@@ -336,7 +339,7 @@ class LessorTest {
     grant(7, 3600);
     advance(Duration.ofMinutes(21).toMillis());
     replica.holdProposals(true);
-    CompletableFuture<Long> renewal = lessor.renew(7);
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
     assertThat(renewal).isNotDone();
     replica.holdProposals(false);
     assertThat(renewal.join()).isEqualTo(3600);
@@ -352,7 +355,7 @@ class LessorTest {
     advance(Duration.ofMinutes(6).toMillis());
     stepDown();
     lead();
-    assertThat(lessor.renew(7).join()).isEqualTo(3600);
+    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(3600);
     replica.holdProposals(false);
     assertThat(log.commands.get(log.commands.size() - 1).hasLeaseCheckpoint()).isTrue();
     lead();
@@ -448,7 +451,7 @@ class LessorTest {
         ttls.put(nextId++, ttl);
       } else if (action < 55 && !ttls.isEmpty()) {
         long id = nextId - 1 - random.nextInt(ttls.size());
-        long ttl = lessor.renew(id).join();
+        long ttl = lessor.renew(id, PERMITTED).join();
         assertThat(ttl).as("%s: lease %d", name, id).isEqualTo(exists(id) ? ttls.get(id) : 0L);
         if (ttl > 0) {
           guarantee(id, ttl);

@@ -3,14 +3,19 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.request.Replica;
+import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -84,6 +89,40 @@ final class MoveLeaderTest {
         assertFails(KvError.LEADER_TRANSFER_TIMEOUT, atLeader, downId);
       }
       assertThat(three.leader()).isEqualTo(leader);
+    }
+  }
+
+  /** The entry that enables authentication is applied only when the leader waits for a read barrier. */
+  @Test
+  void leaderCatchesUpBeforeItConcludesThatAuthenticationIsOff(@TempDir Path other)
+      throws Exception {
+    AtomicBoolean isBehind = new AtomicBoolean();
+    MemberComponents lagging =
+        new MemberComponents() {
+          @Override
+          public Replica replica(Replica node) {
+            return new ReplicaWithBug(node) {
+              @Override
+              public CompletableFuture<Long> readBarrier() {
+                return isBehind.get()
+                    ? propose(CommandCodec.encode(AuthCommandBuilders.enable()))
+                        .thenCompose(applied -> node.readBarrier())
+                    : node.readBarrier();
+              }
+            };
+          }
+        };
+    try (TestCluster one = TestCluster.stopped(other, 1);
+        KvServer server = KvServer.start(one.config(0, "--bcrypt-cost=4"), lagging)) {
+      server.ready().get();
+      AuthClient anonymous = new AuthClient(server.channel());
+      anonymous.addUser("root");
+      anonymous.grantRole("root", "root");
+      long self = MemberId.of(server.node().status().self()).value();
+      MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(self).build();
+      isBehind.set(true);
+      MemberClient.assertFails(
+          KvError.USER_EMPTY, () -> anonymous.maintenance().moveLeader(request));
     }
   }
 
