@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.ClusterGrpc;
@@ -111,6 +112,22 @@ final class ReadinessGateTest {
                 .get()
                 .getDescription())
         .contains(WAITS);
+  }
+
+  @Test
+  void balsactlSaysWhy() {
+    String endpoint = "--endpoints=" + cluster.clientUrl(0);
+    Ctl.expectFailure(WAITS, "get", "k", endpoint, "--command-timeout=30s");
+    Ctl.expectFailure(
+        WAITS, "get", "k", endpoint + "," + cluster.clientUrl(1), "--command-timeout=30s");
+  }
+
+  @Test
+  void balsactlContinuesWithNextEndpoint(@TempDir Path other) throws Exception {
+    try (TestCluster ready = TestCluster.start(other, 1)) {
+      String endpoints = "--endpoints=" + cluster.clientUrl(0) + "," + ready.clientUrl(0);
+      Ctl.expectSuccess("put", "k", "v", endpoints, "--command-timeout=30s");
+    }
   }
 
   @Test

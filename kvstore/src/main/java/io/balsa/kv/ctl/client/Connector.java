@@ -8,6 +8,9 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +27,7 @@ final class Connector {
   private Connector() {}
 
   /**
-   * Returns a channel that is connected to the first member that responds.
+   * Returns a channel that is connected to the first member that serves clients.
    *
    * @param timeout limits the connection to the first member, and then a second attempt with all members
    * @throws StatusRuntimeException if no member responds
@@ -33,7 +36,8 @@ final class Connector {
     ManagedChannel channel = endpoint.connect(urls);
     boolean isConnected = false;
     try {
-      isConnected = awaitConnection(channel, timeout);
+      isConnected =
+          awaitConnection(channel, timeout) && (urls.size() == 1 || isServing(channel, timeout));
     } catch (InterruptedException e) {
       throw interrupted();
     } finally {
@@ -52,6 +56,19 @@ final class Connector {
           .asRuntimeException();
     }
     return endpoint.connect(responding);
+  }
+
+  /** A member that hasn't caught up since its start accepts connections, but refuses all calls. */
+  private static boolean isServing(ManagedChannel channel, Duration timeout) {
+    try {
+      return HealthGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
+              .check(HealthCheckRequest.getDefaultInstance())
+              .getStatus()
+          != ServingStatus.NOT_SERVING;
+    } catch (StatusRuntimeException e) {
+      return true; // A proxy may lack this service. The first request reports any other failure.
+    }
   }
 
   private static StatusRuntimeException interrupted() {

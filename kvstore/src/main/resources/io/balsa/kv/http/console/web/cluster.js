@@ -44,7 +44,7 @@ function onFailure(failure) {
     logOut(state.user ? 'Your session has ended. Log in again.' : '');
   } else {
     const error = failure instanceof Unreachable ? '' : failure.message;
-    update({ outage: state.outage ?? { since: Date.now(), error } });
+    update({ outage: { since: state.outage?.since ?? Date.now(), error } });
   }
 }
 

@@ -27,7 +27,7 @@ export function shell(state, content) {
       </nav>
       ${member(state)}
     </header>
-    ${state.outage ? outage(state.outage) : ''}
+    ${state.outage ? outage(state.outage, state.status !== null) : ''}
     <main class=${state.outage ? 'outdated' : ''}>${content}</main>`;
 }
 
@@ -51,14 +51,14 @@ function member({ status, user, outage: isOld }) {
 }
 
 /** Other members have their own logins, because a browser must not send a token to another address. */
-function outage({ since, error }) {
+function outage({ since, error }, hasState) {
   const others = members().filter((one) => one !== self() && !one.error);
   const urls = others.flatMap(({ member: other }) =>
     (other.clientURLs ?? []).filter((url) => /^https?:\/\//.test(url)).slice(0, 1).map((url) => [titleOf(other), url]),
   );
   return html`<div class="outage" role="alert">
-    <strong>${self() ? titleOf(self().member) : location.host} doesn’t answer.</strong>
-    <span>${error ? `${error}. ` : ''}This page shows the state of ${clock(since)} and keeps trying.</span>
+    <strong>${self() ? titleOf(self().member) : location.host} ${error ? 'refuses requests' : 'doesn’t answer'}.</strong>
+    <span>${error ? `${error}. ` : ''}This page ${hasState ? `shows the state of ${clock(since)} and ` : ''}keeps trying.</span>
     ${urls.map(([name, url]) => html`<a href="${url.replace(/\/$/, '')}/console/${location.hash}">Continue on ${name}</a>`)}
     <button class="quiet" @click=${poll}>Try now</button>
   </div>`;
