@@ -62,7 +62,7 @@ final class WatchStream {
           }
         } else {
           if (!response.getCanceled()) {
-            nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
+            nextRevision = Math.max(nextRevision, deliveredThrough(response) + 1);
           }
           return response;
         }
@@ -74,6 +74,14 @@ final class WatchStream {
         Pause.of(RETRY_INTERVAL);
       }
     }
+  }
+
+  /** While a watch catches up, the header that etcd sends has a newer revision than the events. */
+  private static long deliveredThrough(WatchResponse response) {
+    int events = response.getEventsCount();
+    return events == 0
+        ? response.getHeader().getRevision()
+        : response.getEvents(events - 1).getKv().getModRevision();
   }
 
   /** Sends the request now, and not at the first call of {@link #next}. */
