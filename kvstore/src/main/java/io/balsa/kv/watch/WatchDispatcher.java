@@ -71,7 +71,6 @@ final class WatchDispatcher {
    *      C  UNSYNCED, nextRevision 41        →                        reads [41, …) from the history
    */
   private final EventSource source;
-  private final PreviousVersions previousVersions;
   private final WatchConfig config;
   private final LongFunction<ResponseHeader> headers;
   private final WatcherIndex index = new WatcherIndex();
@@ -96,13 +95,8 @@ final class WatchDispatcher {
   /** The users and roles against which all watchers were last checked. */
   private AuthState checkedAuth = AuthState.INITIAL;
 
-  WatchDispatcher(
-      EventSource source,
-      PreviousVersions previousVersions,
-      WatchConfig config,
-      LongFunction<ResponseHeader> headers) {
+  WatchDispatcher(EventSource source, WatchConfig config, LongFunction<ResponseHeader> headers) {
     this.source = source;
-    this.previousVersions = previousVersions;
     this.config = config;
     this.headers = headers;
     this.position = source.currentRevision();
@@ -311,9 +305,6 @@ final class WatchDispatcher {
   void dispatch(List<RevisionEvents> revisions, long appliedRevision) {
     Failpoints.at(KvFailpoint.WATCH_BEFORE_LIVE);
     cancelForbidden();
-    if (index.needsPrevKv()) {
-      previousVersions.expect(revisions, this::isPrevKvRequested);
-    }
     int from = 0;
     while (from < revisions.size()) {
       long revision = revisions.get(from).revision();
@@ -325,14 +316,7 @@ final class WatchDispatcher {
         from = dispatchChunk(revisions, from);
       }
     }
-    previousVersions.forget();
     catchUp(appliedRevision);
-  }
-
-  private boolean isPrevKvRequested(Event event) {
-    boolean isRequested = findWatchers(event, event.getKv().getModRevision());
-    matches.clear();
-    return isRequested;
   }
 
   private void catchUp(long revision) {
@@ -419,7 +403,7 @@ final class WatchDispatcher {
       source.keepValue(event.getKv(), index);
     }
     HistoryPosition omitted = revision.omittedPrevKv(index);
-    KeyValue previous = omitted.isNone() ? null : previousVersions.read(omitted);
+    KeyValue previous = omitted.isNone() ? null : source.readVersion(omitted);
     return previous == null ? event : event.toBuilder().setPrevKv(previous).build();
   }
 

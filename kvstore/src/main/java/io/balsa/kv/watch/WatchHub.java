@@ -39,7 +39,6 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   private final LongSupplier nanoClock;
   private final ClientMemory memory;
   private final HubInbox inbox;
-  private final PreviousVersions previousVersions;
   private final WatchDispatcher core;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private volatile boolean closing;
@@ -67,8 +66,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.config = config;
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax());
-    this.previousVersions = new PreviousVersions(source, config.liveQueueBytesMax());
-    this.core = new WatchDispatcher(source, previousVersions, config, headers);
+    this.core = new WatchDispatcher(source, config, headers);
     this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
     this.thread = new Thread(this::run, "watch-hub");
     thread.setDaemon(true);
@@ -114,7 +112,6 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
       failure = e;
     } finally {
       closing = true;
-      previousVersions.close();
       try {
         endStreams();
       } finally {

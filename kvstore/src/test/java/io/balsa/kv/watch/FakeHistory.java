@@ -32,7 +32,6 @@ final class FakeHistory implements EventSource {
   private volatile Runnable beforeRead = () -> {};
   private final List<Long> keptRevisions = new ArrayList<>();
   private @Nullable RuntimeException readFailure;
-  private volatile Runnable beforeVersionRead = () -> {};
 
   /** Writes one revision: a put for each value and a delete for each empty one. Deletes of missing keys have no effect. */
   synchronized RevisionEvents write(Map<String, Optional<String>> changes) {
@@ -180,18 +179,10 @@ final class FakeHistory implements EventSource {
     keptRevisions.add(written.getModRevision());
   }
 
-  /** Runs an action at the start of each read of a version, on the reading thread. The action may block or throw. */
-  void beforeVersionRead(Runnable action) {
-    beforeVersionRead = action;
-  }
-
   @Override
-  public KeyValue readVersion(HistoryPosition position) {
-    beforeVersionRead.run();
-    synchronized (this) {
-      reads++;
-      return revisions.get((int) position.revision() - 2).events().get(position.sub()).getKv();
-    }
+  public synchronized KeyValue readVersion(HistoryPosition position) {
+    reads++;
+    return revisions.get((int) position.revision() - 2).events().get(position.sub()).getKv();
   }
 
   static Bytes keyOf(Event event) {

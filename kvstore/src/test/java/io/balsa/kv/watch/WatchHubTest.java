@@ -24,9 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -348,37 +345,6 @@ class WatchHubTest {
     write(history.put("b", "2".repeat(1000)));
     write(history.put("c", "2".repeat(1000)));
     assertThat(history.reads()).isEqualTo(before);
-  }
-
-  @Test
-  void previousValuesOfABacklogAreReadInParallel() {
-    history.put("a", "0".repeat(1000));
-    history.put("b", "0".repeat(1000));
-    create("a", request -> request.setPrevKv(true));
-    create("b", request -> request);
-    CompletableFuture<Void> overlapped =
-        new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
-    AtomicInteger started = new AtomicInteger();
-    history.beforeVersionRead(
-        () -> {
-          if (started.incrementAndGet() == 2) {
-            overlapped.complete(null);
-          }
-          overlapped.join();
-        });
-    List<RevisionEvents> backlog =
-        IntStream.range(0, 200)
-            .mapToObj(i -> history.put(i % 2 == 0 ? "a" : "b", "1".repeat(1000)))
-            .toList();
-    hub.onApplied(backlog, history.currentRevision());
-    runHub();
-    assertThat(started).as("only the watcher of a requests previous values").hasValue(100);
-    assertThat(sink.responses)
-        .filteredOn(response -> response.getWatchId() == 0)
-        .flatExtracting(WatchResponse::getEventsList)
-        .hasSize(100)
-        .allMatch(
-            event -> event.getPrevKv().getModRevision() == event.getKv().getModRevision() - 2);
   }
 
   @Test
