@@ -53,6 +53,7 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftMetrics;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -161,6 +162,9 @@ final class LocalMember {
     this.tracing = startTracing(resources);
 
     this.node = openNode(components, directory, timedState, raft);
+    if (config.storage().flushesLog()) {
+      node.setMetrics(logFlushTimer());
+    }
     replica.attach(node);
     features.forEach(Feature::start);
     completeWhenStopped(directory);
@@ -257,14 +261,19 @@ final class LocalMember {
     return pause.compareTo(config.consistency().pause()) < 0 ? pause : config.consistency().pause();
   }
 
+  private RaftMetrics logFlushTimer() {
+    return new RaftMetrics() {
+      @Override
+      public void onFlush(long nanos) {
+        metrics.disk().onLogWritten(nanos);
+        timers.logFlushes().onCompleted(nanos);
+      }
+    };
+  }
+
   private LogStore openLog(MemberComponents components, Path dir) {
     if (config.storage().flushesLog()) {
-      return new TimedLogStore(
-          components.log(dir),
-          nanos -> {
-            metrics.disk().onLogWritten(nanos);
-            timers.logFlushes().onCompleted(nanos);
-          });
+      return components.log(dir);
     }
     log.warn(
         "--unsafe-no-fsync: this member acknowledges writes that aren't on the disk yet. If the"
