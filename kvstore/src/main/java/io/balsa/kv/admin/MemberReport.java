@@ -1,12 +1,12 @@
 package io.balsa.kv.admin;
 
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -18,13 +18,7 @@ final class MemberReport implements AutoCloseable {
   private final ElectionHistory elections;
   private final Counts counts;
   private final long startedMillis = System.currentTimeMillis();
-  private final ScheduledExecutorService sampling =
-      Executors.newSingleThreadScheduledExecutor(
-          work -> {
-            Thread thread = new Thread(work, "kv-activity");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ScheduledExecutorService sampling = DaemonThreads.scheduler("kv-activity");
 
   /**
    * The numbers that other features count.

@@ -3,13 +3,13 @@ package io.balsa.kv.auth;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KvError;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -33,18 +33,8 @@ public final class Passwords implements AutoCloseable {
     this.cost = cost;
     int threadCount = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     this.executor =
-        new ThreadPoolExecutor(
-            threadCount,
-            threadCount,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(QUEUE_MAX),
-            task -> {
-              Thread thread = new Thread(task, "kv-password");
-              thread.setDaemon(true);
-              return thread;
-            });
-    executor.allowCoreThreadTimeOut(true);
+        DaemonThreads.pool(
+            DaemonThreads.named("kv-password"), threadCount, new ArrayBlockingQueue<>(QUEUE_MAX));
     this.dummyHash = newDummyHash(cost);
   }
 

@@ -1,12 +1,11 @@
 package io.balsa.kv.executable;
 
+import io.balsa.kv.model.DaemonThreads;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.graalvm.word.WordFactory;
 import org.slf4j.Logger;
@@ -38,16 +37,10 @@ final class MemoryTrimmer implements Runnable {
   private MemoryTrimmer() {}
 
   static void start() {
-    ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              Thread thread = new Thread(task, "balsa-memory");
-              thread.setDaemon(true);
-              return thread;
-            });
     var unused =
-        timer.scheduleWithFixedDelay(
-            new MemoryTrimmer(), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+        DaemonThreads.scheduler("balsa-memory")
+            .scheduleWithFixedDelay(
+                new MemoryTrimmer(), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.balsa.kv.lease;
 
+import io.balsa.kv.model.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -19,14 +20,8 @@ public final class LeaseThread implements Executor, AutoCloseable {
   private final ScheduledThreadPoolExecutor executor;
 
   public LeaseThread() {
-    executor = new ScheduledThreadPoolExecutor(1, LeaseThread::daemon);
+    executor = DaemonThreads.scheduler("lessor");
     executor.setRemoveOnCancelPolicy(true);
-  }
-
-  private static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "lessor");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Calls {@link Lessor#tick} periodically. Failures are logged and don't prevent later ticks. */

@@ -1,6 +1,7 @@
 package io.balsa.kv.maintenance;
 
 import com.google.protobuf.Empty;
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -46,13 +46,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   private final BiConsumer<MemberId, Duration> roundTrips;
   private final RequestRouter router;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(
-          work -> {
-            Thread checker = new Thread(work, "kv-consistency");
-            checker.setDaemon(true);
-            return checker;
-          });
+  private final ScheduledExecutorService thread = DaemonThreads.scheduler("kv-consistency");
 
   private volatile boolean isAlarmRaised;
 

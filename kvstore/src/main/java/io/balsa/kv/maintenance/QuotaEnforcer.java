@@ -1,5 +1,6 @@
 package io.balsa.kv.maintenance;
 
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import io.balsa.kv.model.MemberId;
@@ -15,7 +16,6 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.model.NodeStoppedException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -62,7 +62,7 @@ public final class QuotaEnforcer implements AutoCloseable {
   private final QuotaConfig config;
   private final FreeDiskSpace disk;
   private final PrefixTraffic traffic;
-  private final ScheduledExecutorService measuring = thread("kv-space");
+  private final ScheduledExecutorService measuring = DaemonThreads.scheduler("kv-space");
   private final SpaceReclaimer reclaimer;
 
   private volatile long measuredBytes;
@@ -102,15 +102,6 @@ public final class QuotaEnforcer implements AutoCloseable {
     this.reclaimer = new SpaceReclaimer(state);
     this.measuredBytes = state.dbSize();
     this.headroomBytes = disk.headroomBytes();
-  }
-
-  private static ScheduledExecutorService thread(String name) {
-    return Executors.newSingleThreadScheduledExecutor(
-        work -> {
-          Thread thread = new Thread(work, name);
-          thread.setDaemon(true);
-          return thread;
-        });
   }
 
   /** Starts the measurements. Call once, after the Raft node is open, because alarms are replicated through Raft. */

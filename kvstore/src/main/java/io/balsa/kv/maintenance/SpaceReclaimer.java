@@ -1,12 +1,12 @@
 package io.balsa.kv.maintenance;
 
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.state.KvStateMachine;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,15 +23,7 @@ final class SpaceReclaimer implements AutoCloseable {
   SpaceReclaimer(KvStateMachine state) {
     this.state = state;
     this.thread =
-        new ThreadPoolExecutor(
-            1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), SpaceReclaimer::daemon);
-    thread.allowCoreThreadTimeOut(true);
-  }
-
-  private static Thread daemon(Runnable work) {
-    Thread thread = new Thread(work, "kv-reclaim");
-    thread.setDaemon(true);
-    return thread;
+        DaemonThreads.pool(DaemonThreads.named("kv-reclaim"), 1, new LinkedBlockingQueue<>());
   }
 
   /** Queues a run, unless one is already queued, and returns a future that completes when the queued run has ended. */

@@ -2,6 +2,7 @@ package io.balsa.kv.quota;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
@@ -40,7 +41,12 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   private final List<Size> sizes;
   private final ThreadPoolExecutor scanner =
       new ThreadPoolExecutor(
-          0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), PrefixSizes::daemon);
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          DaemonThreads.named("kv-prefix-sizes"));
 
   /** Counts the scans. A scan ends without a result if another one has started. Written while holding the lock. */
   private volatile int scans;
@@ -58,12 +64,6 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
       startScan();
       state.addListener(this);
     }
-  }
-
-  private static Thread daemon(Runnable work) {
-    Thread thread = new Thread(work, "kv-prefix-sizes");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Returns the size of one of the prefixes in bytes. */

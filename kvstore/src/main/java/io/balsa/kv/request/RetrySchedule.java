@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.kv.model.DaemonThreads;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -29,14 +30,8 @@ final class RetrySchedule implements AutoCloseable {
   }
 
   RetrySchedule() {
-    this.thread = new ScheduledThreadPoolExecutor(1, RetrySchedule::newThread);
+    this.thread = DaemonThreads.scheduler("kv-retry");
     thread.setRemoveOnCancelPolicy(true);
-  }
-
-  private static Thread newThread(Runnable work) {
-    Thread thread = new Thread(work, "kv-retry");
-    thread.setDaemon(true);
-    return thread;
   }
 
   long leaderTerm() {

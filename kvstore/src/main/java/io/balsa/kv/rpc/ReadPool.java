@@ -1,5 +1,6 @@
 package io.balsa.kv.rpc;
 
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KvError;
 import io.balsa.kv.model.KvException;
 import java.time.Duration;
@@ -9,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
@@ -47,21 +47,8 @@ public final class ReadPool implements Executor, AutoCloseable {
   private static ThreadPoolExecutor pool(String name, int threadsMax) {
     AtomicInteger number = new AtomicInteger();
     ThreadFactory threadFactory =
-        work -> {
-          Thread thread = new Thread(work, name + "-" + number.incrementAndGet());
-          thread.setDaemon(true);
-          return thread;
-        };
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threadsMax,
-            threadsMax,
-            10,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(QUEUE_MAX),
-            threadFactory);
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+        work -> DaemonThreads.named(name + "-" + number.incrementAndGet()).newThread(work);
+    return DaemonThreads.pool(threadFactory, threadsMax, new ArrayBlockingQueue<>(QUEUE_MAX));
   }
 
   /** Completes the future with the result, or with TOO_MANY_REQUESTS if the queue is full. Skips cancelled reads. */

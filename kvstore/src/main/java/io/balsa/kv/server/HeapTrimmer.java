@@ -1,8 +1,8 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemoryPlan;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -58,12 +58,7 @@ final class HeapTrimmer implements Runnable {
     }
     HeapTrimmer trimmer = new HeapTrimmer(runtime::totalMemory, System::gc, System::nanoTime);
     var unused =
-        Executors.newSingleThreadScheduledExecutor(
-                task -> {
-                  Thread thread = new Thread(task, "balsa-heap");
-                  thread.setDaemon(true);
-                  return thread;
-                })
+        DaemonThreads.scheduler("balsa-heap")
             .scheduleWithFixedDelay(trimmer, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
   }
 

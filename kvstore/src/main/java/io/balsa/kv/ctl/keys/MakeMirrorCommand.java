@@ -6,6 +6,7 @@ import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.KeySpan;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KVGrpc;
@@ -18,7 +19,6 @@ import io.balsa.kv.proto.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
@@ -146,12 +146,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
   private void reportRegularly() {
     var unused =
-        Executors.newSingleThreadScheduledExecutor(
-                task -> {
-                  Thread thread = new Thread(task, "report");
-                  thread.setDaemon(true);
-                  return thread;
-                })
+        DaemonThreads.scheduler("report")
             .scheduleAtFixedRate(
                 () -> client.printer().line(copied.toString()),
                 REPORT_SECONDS,

@@ -5,6 +5,7 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.keys.Replies;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
@@ -12,7 +13,6 @@ import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -23,13 +23,7 @@ final class Session implements AutoCloseable {
   private final Client client;
   private final long lease;
   private final long ttlNanos;
-  private final ScheduledExecutorService renewal =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "lease");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ScheduledExecutorService renewal = DaemonThreads.scheduler("lease");
   private volatile long renewedNanos = System.nanoTime();
 
   private Session(Client client, long lease, long ttlSeconds) {

@@ -1,5 +1,6 @@
 package io.balsa.kv.state.history;
 
+import io.balsa.kv.model.DaemonThreads;
 import java.time.Duration;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -21,7 +22,7 @@ public final class CompactionThread implements AutoCloseable {
   /** Runs the compaction steps. Discards tasks that are submitted after {@link #close}. */
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
-          1, CompactionThread::daemon, new ThreadPoolExecutor.DiscardPolicy());
+          1, DaemonThreads.named("balsa-kv-compaction"), new ThreadPoolExecutor.DiscardPolicy());
 
   /** Whether a step is scheduled or running. While this is true, {@link #wake} has no effect. */
   private final AtomicBoolean isActive = new AtomicBoolean();
@@ -29,12 +30,6 @@ public final class CompactionThread implements AutoCloseable {
   public CompactionThread(Compactor compactor, Duration pause) {
     this.compactor = compactor;
     this.pause = pause;
-  }
-
-  private static Thread daemon(Runnable work) {
-    Thread thread = new Thread(work, "balsa-kv-compaction");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Starts removing history if no step is scheduled or running. */
