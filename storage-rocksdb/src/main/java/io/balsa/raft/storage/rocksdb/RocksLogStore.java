@@ -70,7 +70,7 @@ public final class RocksLogStore implements LogStore {
   public static RocksLogStore with(RocksLogConfig config) {
     Disk disk = Disk.ofSystem(); // RocksDB always uses the real file system
     LogDirectory directory = new LogDirectory(disk, config.directory());
-    boolean create = directory.prepare();
+    boolean create = directory.isNew();
     LogDatabase database = LogDatabase.open(config, create);
     try {
       WriteMark mark = WriteMark.in(disk, config.directory());
@@ -284,7 +284,7 @@ public final class RocksLogStore implements LogStore {
     }
   }
 
-  /** Checks that the file FORMAT and the format row in the database agree; otherwise, one of them was replaced. */
+  /** Checks that the format file and the format row in the database agree; otherwise, one of them was replaced. */
   private void checkFormat() {
     try {
       byte[] key = KeyLayout.formatKey();

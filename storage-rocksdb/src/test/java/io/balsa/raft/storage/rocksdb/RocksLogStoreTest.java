@@ -72,7 +72,7 @@ final class RocksLogStoreTest extends LogStoreContract {
     Files.writeString(foreign.resolve("letters.txt"), "dear");
     assertThatThrownBy(() -> RocksLogStore.at(foreign))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("letters.txt");
+        .hasMessageContaining("contains other files");
     assertThat(names(foreign)).containsExactly("letters.txt");
   }
 
@@ -80,15 +80,16 @@ final class RocksLogStoreTest extends LogStoreContract {
   void otherFormatIsRefusedAndUnchanged() throws Exception {
     store.close();
     List<String> before = names(directory());
-    refuses(1, "format 1, written by an older version; this version reads only format 3");
-    refuses(4, "format 4, written by a newer version; this version reads only format 3");
+    String valid = Files.readString(directory().resolve("store"));
+    refuses(1, "format 1, written by an older version of Balsa; this version reads only format 3");
+    refuses(4, "format 4, written by a newer version of Balsa; this version reads only format 3");
     assertThat(names(directory())).isEqualTo(before);
-    Files.writeString(directory().resolve("FORMAT"), "balsa rocksdb log, format 3\n");
+    Files.writeString(directory().resolve("store"), valid);
     store = RocksLogStore.at(directory());
   }
 
   private void refuses(int format, String message) throws IOException {
-    Files.writeString(directory().resolve("FORMAT"), "balsa rocksdb log, format " + format + "\n");
+    Files.writeString(directory().resolve("store"), "balsa rocksdb log, format " + format + "\n");
     assertThatThrownBy(() -> RocksLogStore.at(directory()))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining(message);
@@ -100,16 +101,16 @@ final class RocksLogStoreTest extends LogStoreContract {
     store.close();
     Path plundered = Directories.image(directory(), temporary.resolve("plundered"));
     for (Path file : Directories.files(plundered)) {
-      if (!file.endsWith("FORMAT")) {
+      if (!file.endsWith("store")) {
         Files.delete(file);
       }
     }
     assertThatThrownBy(() -> RocksLogStore.at(plundered)).isInstanceOf(StorageException.class);
     Path unnamed = Directories.image(directory(), temporary.resolve("unnamed"));
-    Files.delete(unnamed.resolve("FORMAT"));
+    Files.delete(unnamed.resolve("store"));
     assertThatThrownBy(() -> RocksLogStore.at(unnamed))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("but no FORMAT file");
+        .hasMessageContaining("store is missing");
     store = RocksLogStore.at(directory());
   }
 
@@ -117,11 +118,11 @@ final class RocksLogStoreTest extends LogStoreContract {
   void interruptedCreationContinues() throws Exception {
     for (String text : List.of("", "balsa rocksdb", "balsa rocksdb log, format 3\n")) {
       Path cut = Files.createTempDirectory(temporary, "cut");
-      Files.writeString(cut.resolve("FORMAT.new"), text);
+      Files.writeString(cut.resolve("store.new"), text);
       try (RocksLogStore log = RocksLogStore.at(cut)) {
         assertThat(log.open(GROUP).incarnation()).isEqualTo(1);
       }
-      assertThat(names(cut)).contains("FORMAT").doesNotContain("FORMAT.new");
+      assertThat(names(cut)).contains("store").doesNotContain("store.new");
     }
   }
 

@@ -25,14 +25,14 @@ final class SmallFilesTest {
     @Override
     protected void run(Disk disk) throws Exception {
       LogDirectory directory = new LogDirectory(disk, DIRECTORY);
-      assertThat(directory.prepare()).isTrue();
+      assertThat(directory.isNew()).isTrue();
       step(true, directory::created);
-      assertThat(new LogDirectory(disk, DIRECTORY).prepare()).isFalse();
+      assertThat(new LogDirectory(disk, DIRECTORY).isNew()).isFalse();
     }
 
     @Override
     protected Boolean recover(Disk disk) {
-      return !new LogDirectory(disk, DIRECTORY).prepare();
+      return !new LogDirectory(disk, DIRECTORY).isNew();
     }
   }
 
@@ -52,7 +52,7 @@ final class SmallFilesTest {
     protected void run(Disk disk) throws Exception {
       for (long sequence = 5; sequence < 8; sequence++) {
         LogDirectory directory = new LogDirectory(disk, DIRECTORY);
-        boolean create = directory.prepare();
+        boolean create = directory.isNew();
         long last = sequence;
         try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
           mark.check(last);
@@ -84,7 +84,7 @@ final class SmallFilesTest {
     /** A start that writes nothing: until it stops, what it found may be in the cache only. */
     private static void stopAnother(Disk disk, long last) {
       LogDirectory directory = new LogDirectory(disk, DIRECTORY);
-      if (directory.prepare()) {
+      if (directory.isNew()) {
         directory.created();
       }
       try (WriteMark mark = WriteMark.in(disk, DIRECTORY)) {
