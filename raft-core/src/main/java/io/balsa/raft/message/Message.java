@@ -40,8 +40,7 @@ public sealed interface Message {
    * The response to the {@link PreVoteRequest} for {@code proposedTerm}. This term identifies late responses. With a
    * proposed term of 0, the message isn't a response, and only tells the receiver that it was removed.
    *
-   * @param excludedBy the id of the newest committed membership if it doesn't contain the receiver; otherwise empty.
-   *     Older versions of Balsa neither send nor read this field
+   * @param excludedBy the id of the newest committed membership if it doesn't contain the receiver; otherwise empty
    */
   record PreVoteResponse(
       long term, long proposedTerm, boolean granted, Optional<EntryId> excludedBy)
@@ -123,8 +122,7 @@ public sealed interface Message {
   /**
    * Confirms that the leader is active.
    *
-   * @param leaderCommit a committed entry that the receiver has acknowledged. Leaders that run an older version of
-   *     Balsa send only the index of this entry, with term 0
+   * @param leaderCommit a committed entry that the receiver has acknowledged
    * @param readSequence the sequence number of the newest ReadIndex round, which the response repeats
    * @param learnerSince the entry id of the newest membership if the receiver is a non-voting learner; otherwise empty.
    *     A learner that has lost its disk can rejoin safely, because no quorum counts its acknowledgements

@@ -68,21 +68,12 @@ public record Membership(
       SortedSet<NodeId> outgoingVoters,
       SortedSet<NodeId> learners,
       SortedSet<NodeId> promotable) {
-    this(voters, outgoingVoters, learners, promotable, Collections.emptySortedMap());
-  }
-
-  public Membership(
-      SortedSet<NodeId> voters,
-      SortedSet<NodeId> outgoingVoters,
-      SortedSet<NodeId> learners,
-      SortedSet<NodeId> promotable,
-      SortedMap<NodeId, String> endpoints) {
     this(
         voters,
         outgoingVoters,
         learners,
         promotable,
-        endpoints,
+        Collections.emptySortedMap(),
         Collections.emptySortedMap(),
         emptySet(),
         MembershipData.NONE);

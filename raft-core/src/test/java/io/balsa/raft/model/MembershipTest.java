@@ -24,12 +24,8 @@ final class MembershipTest {
     assertThat(Membership.decode(all.encode())).isEqualTo(all);
     assertThat(Membership.decode(Membership.NONE.encode())).isEqualTo(Membership.NONE);
     Membership reachable =
-        new Membership(
-            nodes("a"),
-            nodes(),
-            nodes("b"),
-            nodes(),
-            new TreeMap<>(Map.of(NodeId.of("b"), "host:1")));
+        new Membership(nodes("a"), nodes(), nodes("b"), nodes())
+            .withEndpoints(Map.of(NodeId.of("b"), "host:1"));
     assertThat(Membership.decode(reachable.encode())).isEqualTo(reachable);
   }
 
@@ -113,7 +109,7 @@ final class MembershipTest {
   void endpointsOfOtherNodesAreDropped() {
     TreeMap<NodeId, String> endpoints =
         new TreeMap<>(Map.of(NodeId.of("a"), "host:1", NodeId.of("left"), "host:2"));
-    assertThat(new Membership(nodes("a"), nodes(), nodes(), nodes(), endpoints).endpoints())
+    assertThat(Membership.ofVoters(nodes("a")).withEndpoints(endpoints).endpoints())
         .containsOnlyKeys(NodeId.of("a"));
     MembershipChange change = new MembershipChange(Optional.empty(), nodes("a"), nodes(), true);
     assertThatThrownBy(() -> change.withEndpoints(endpoints))

@@ -33,7 +33,7 @@ final class MembershipRulesTest {
   @Test
   void membersKeepTheirEndpointsUntilTheyLeave() {
     Membership current =
-        new Membership(nodes("a", "b"), nodes(), nodes(), nodes(), endpoints("a", "1", "b", "2"));
+        Membership.ofVoters(nodes("a", "b")).withEndpoints(endpoints("a", "1", "b", "2"));
     MembershipChange change =
         new MembershipChange(Optional.empty(), nodes("b", "c"), nodes("d"), false)
             .withEndpoints(endpoints("b", "3", "c", "4"));

@@ -9,20 +9,17 @@ import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The security settings of a transport. Without TLS contexts, no connection is encrypted. Thread-safe.
  *
- * @param encryptedPeers the peers to which this host opens encrypted connections; called at each attempt
- * @param usesTls whether a peer's endpoint asks for TLS, if it has a scheme. Takes precedence over {@code encryptedPeers}
+ * @param usesTls whether a peer's endpoint asks for TLS, if it has a scheme. Takes precedence over {@code mode}
  */
 record ConnectionSecurity(
     Optional<TlsContexts> tls,
     TlsMode mode,
-    Predicate<NodeId> encryptedPeers,
     Map<NodeId, Boolean> usesTls,
     Optional<PeerIdentity> identity,
     Optional<ClientAddressVerifier> clientAddresses) {
@@ -33,7 +30,7 @@ record ConnectionSecurity(
 
   /** @param host the address as configured */
   Encryption outbound(NodeId peer, InetSocketAddress host) {
-    boolean isEncrypted = usesTls.getOrDefault(peer, encryptedPeers.test(peer));
+    boolean isEncrypted = usesTls.getOrDefault(peer, mode != TlsMode.ACCEPT);
     return Encryption.ofOutbound(tls.filter(contexts -> isEncrypted), host);
   }
 

@@ -10,7 +10,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link NettyTransport}. Every setting except the listening address has a default. Not thread-safe. */
@@ -31,7 +30,6 @@ public final class NettyTransportBuilder {
   private UnknownPeerHandler unknownPeers = new UnknownPeerHandler() {};
   private @Nullable TlsContexts tls;
   private TlsMode tlsMode = TlsMode.REQUIRE;
-  private @Nullable Predicate<NodeId> encryptedPeers;
   private @Nullable PeerIdentity identity;
   private boolean clientAddressesVerified;
 
@@ -142,16 +140,6 @@ public final class NettyTransportBuilder {
   }
 
   /**
-   * Sets to which peers this host opens encrypted connections, instead of the rule of {@link #tlsMode}. Use this method
-   * if each peer's address tells whether the peer uses TLS. The I/O thread calls the predicate at each connection
-   * attempt, so it must not block. Existing connections remain as they are. Needs {@link #tls}.
-   */
-  public NettyTransportBuilder encryptedPeers(Predicate<NodeId> peers) {
-    encryptedPeers = peers;
-    return this;
-  }
-
-  /**
    * Refuses connections from and to a peer if the certificate doesn't belong to the peer's node id. By default, each
    * certificate of a trusted CA is valid for all nodes. Needs {@link #tls}.
    */
@@ -216,20 +204,14 @@ public final class NettyTransportBuilder {
   }
 
   private ConnectionSecurity security() {
-    boolean needed =
-        identity != null
-            || clientAddressesVerified
-            || tlsMode != TlsMode.REQUIRE
-            || encryptedPeers != null;
+    boolean needed = identity != null || clientAddressesVerified || tlsMode != TlsMode.REQUIRE;
     if (tls == null && needed) {
       throw new InvalidConfigException(
-          "peerIdentity, verifyClientAddresses, tlsMode and encryptedPeers need certificates: set tls as well");
+          "peerIdentity, verifyClientAddresses and tlsMode need certificates: set tls as well");
     }
-    TlsMode mode = tlsMode;
     return new ConnectionSecurity(
         Optional.ofNullable(tls),
-        mode,
-        encryptedPeers == null ? peer -> mode != TlsMode.ACCEPT : encryptedPeers,
+        tlsMode,
         new ConcurrentHashMap<>(),
         Optional.ofNullable(identity),
         clientAddressesVerified

@@ -55,12 +55,7 @@ final class QueryTimeoutTest {
             }
           },
           new ConnectionSecurity(
-              Optional.empty(),
-              TlsMode.REQUIRE,
-              peer -> true,
-              Map.of(),
-              Optional.empty(),
-              Optional.empty()));
+              Optional.empty(), TlsMode.REQUIRE, Map.of(), Optional.empty(), Optional.empty()));
   private final Acceptor acceptor = new Acceptor(settings, Map.of(), (peer, address) -> {});
 
   @AfterEach

@@ -13,7 +13,6 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.SnapshotMeta;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -32,19 +31,12 @@ public final class RandomMessages {
 
   private final Random random;
 
-  /** Whether messages may contain fields that the first version of the wire format lacks, such as witnesses. */
-  private boolean hasNewFields;
-
   public RandomMessages(long seed) {
     random = new Random(seed);
   }
 
-  /**
-   * Returns one message of each kind, in the order of the records in {@link Message}. The first version of the library
-   * can read these messages.
-   */
+  /** Returns one message of each kind, in the order of the records in {@link Message}. */
   public List<GroupMessage> oneOfEach() {
-    hasNewFields = false;
     List<GroupMessage> all = new ArrayList<>();
     for (int kind = 0; kind < KINDS; kind++) {
       all.add(new GroupMessage(group(), ofKind(kind)));
@@ -53,7 +45,6 @@ public final class RandomMessages {
   }
 
   public GroupMessage next() {
-    hasNewFields = true;
     return new GroupMessage(group(), ofKind(random.nextInt(KINDS)));
   }
 
@@ -92,7 +83,7 @@ public final class RandomMessages {
     long term = number();
     long proposedTerm = number();
     boolean granted = random.nextBoolean();
-    return hasNewFields && random.nextBoolean()
+    return random.nextBoolean()
         ? new Message.PreVoteResponse(term, proposedTerm, granted, Optional.of(entryId()))
         : new Message.PreVoteResponse(term, proposedTerm, granted);
   }
@@ -115,7 +106,7 @@ public final class RandomMessages {
           case 1 -> Entry.command(id, bytes());
           default -> Entry.membership(id, membership());
         };
-    return hasNewFields && random.nextBoolean() ? entry.forWitness() : entry;
+    return random.nextBoolean() ? entry.forWitness() : entry;
   }
 
   private Message snapshotChunk() {
@@ -137,13 +128,14 @@ public final class RandomMessages {
     if (random.nextBoolean()) {
       voters.forEach(voter -> endpoints.put(voter, voter + ":" + random.nextInt()));
     }
-    Membership membership = new Membership(voters, nodes("old-"), learners, promotable, endpoints);
-    if (hasNewFields && random.nextBoolean()) {
+    Membership membership =
+        new Membership(voters, nodes("old-"), learners, promotable).withEndpoints(endpoints);
+    if (random.nextBoolean()) {
       SortedMap<NodeId, Bytes> data = new TreeMap<>();
       voters.forEach(voter -> data.put(voter, Bytes.ofLong(random.nextLong())));
       membership = membership.withData(new MembershipData(data, Bytes.ofLong(random.nextLong())));
     }
-    return hasNewFields && random.nextBoolean()
+    return random.nextBoolean()
         ? membership.withWitnesses(learners).withPriorities(priorities(voters))
         : membership;
   }
@@ -194,10 +186,7 @@ public final class RandomMessages {
   }
 
   private RejectReason reason() {
-    // Tests compare the messages of a seed with golden files. Reject reasons that are newer than
-    // these files are excluded, because they would change the messages.
-    RejectReason[] reasons =
-        Arrays.copyOf(RejectReason.values(), RejectReason.NOT_A_MEMBER.ordinal() + 1);
+    RejectReason[] reasons = RejectReason.values();
     return reasons[random.nextInt(reasons.length)];
   }
 }

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of one frame of each kind, as the first version wrote them. A difference means that members of two versions don't
+ * The bytes of one frame of each kind. A difference means that members of two versions don't
  * understand each other. {@code -Dscenario.rewrite=true} writes the file anew.
  */
 final class GoldenBytesTest {
@@ -38,7 +38,7 @@ final class GoldenBytesTest {
   }
 
   @Test
-  void framesOfFirstVersionAreDecoded() throws Exception {
+  void storedFramesAreDecoded() throws Exception {
     List<GroupMessage> read = new ArrayList<>();
     for (String line : Files.readAllLines(FILE)) {
       byte[] frame = HexFormat.of().parseHex(line.substring(line.indexOf(' ') + 1));
