@@ -86,8 +86,9 @@ final class MemberFaults {
     for (int size : List.of(initial == 1 ? 3 : 1, initial)) {
       while (world.members().size() != size) {
         Injector step = world.members().size() > size ? MemberFaults::shrink : MemberFaults::grow;
+        boolean isLast = Math.abs(world.members().size() - size) == 1;
         Injection done =
-            (random.nextInt(3) > 0 ? ProcessFaults.thenPowerFailure(step) : step)
+            (isLast || random.nextBoolean() ? ProcessFaults.thenPowerFailure(step) : step)
                 .inject(world, random);
         world.log("resize: " + done.what());
         done.heal().run();
