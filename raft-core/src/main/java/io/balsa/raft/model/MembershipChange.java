@@ -46,7 +46,7 @@ public record MembershipChange(
   private static final int ENDPOINT_LENGTH_MAX = 1000;
 
   /** The encoded size of {@code requiresCaughtUpVoters} and {@code expected}. */
-  private static final int HEADER_BYTES = 17;
+  private static final int HEADER_BYTES = 18;
 
   public MembershipChange(
       Optional<EntryId> expected,
@@ -188,7 +188,8 @@ public record MembershipChange(
             .encode();
     EntryId base = expected.orElse(EntryId.ZERO);
     ByteBuffer encoded = ByteBuffer.allocate(HEADER_BYTES + target.size());
-    encoded.put((byte) (requiresCaughtUpVoters ? 1 : 0)).putLong(base.term()).putLong(base.index());
+    encoded.put((byte) (requiresCaughtUpVoters ? 1 : 0)).put((byte) (expected.isPresent() ? 1 : 0));
+    encoded.putLong(base.term()).putLong(base.index());
     return Bytes.wrap(encoded.put(target.toByteArray()).array());
   }
 
@@ -200,11 +201,12 @@ public record MembershipChange(
     byte[] bytes = encoded.toByteArray();
     ByteBuffer header = ByteBuffer.wrap(bytes);
     boolean requiresCaughtUpVoters = header.get() != 0;
+    boolean hasExpected = header.get() != 0;
     EntryId base = new EntryId(header.getLong(), header.getLong());
     Membership target =
         Membership.decode(Bytes.wrap(Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length)));
     return new MembershipChange(
-        base.equals(EntryId.ZERO) ? Optional.empty() : Optional.of(base),
+        hasExpected ? Optional.of(base) : Optional.empty(),
         target.voters(),
         target.learners(),
         target.promotable(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.invariant.InvariantViolation;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -103,6 +104,14 @@ final class MembershipTest {
             .withPriorities(Map.of(NodeId.of("a"), 0, NodeId.of("b"), 3))
             .withWitnesses(nodes("w"));
     assertThat(MembershipChange.decode(change.encode())).isEqualTo(change);
+  }
+
+  /** The initial membership has the id ZERO, which must not be confused with a change without a check. */
+  @Test
+  void forwardedChangeStillExpectsTheInitialMembership() {
+    Membership initial = Membership.ofVoters(List.of(NodeId.of("a")));
+    MembershipChange change = MembershipChange.keepingMembers(EntryId.ZERO, initial);
+    assertThat(MembershipChange.decode(change.encode()).expected()).contains(EntryId.ZERO);
   }
 
   @Test
