@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.server.TestAuthority.Certificate;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,34 +17,58 @@ final class PeerTlsMigrationTest {
 
   @Test
   void membersSwitchToTlsOneByOneWithoutOutage() throws Exception {
-    TestAuthority authority = new TestAuthority(dir, "authority");
-    Certificate peer = authority.issue("peer");
-    String[] certificates = {
-      "--peer-cert-file=" + peer.file(),
-      "--peer-key-file=" + peer.key(),
-      "--peer-client-cert-auth",
-      "--peer-trusted-ca-file=" + authority.file()
-    };
+    String[] certificates = certificates();
     try (TestCluster cluster = TestCluster.start(dir, 3)) {
       for (int i = 0; i < cluster.size(); i++) {
         restart(cluster, i, certificates);
       }
       for (int i = 0; i < cluster.size(); i++) {
-        String url = cluster.peerUrl(i).replace("http:", "https:");
-        long id = MemberId.of(cluster.member(i).node().status().self()).value();
-        try (MemberClient client = new MemberClient(cluster, i)) {
-          assertThat(client.memberUpdate(id, url).getMembersList()).hasSize(3);
-        }
-        String[] flags = {
-          certificates[0],
-          certificates[1],
-          certificates[2],
-          certificates[3],
-          "--listen-peer-urls=" + url
-        };
-        restart(cluster, i, flags);
+        restart(cluster, i, updateUrl(cluster, i, certificates));
       }
     }
+  }
+
+  /** The member's log has only the http URLs, at which the others no longer accept it. */
+  @Test
+  void memberThatMissedTheSwitchReturns() throws Exception {
+    String[] certificates = certificates();
+    try (TestCluster cluster =
+        TestCluster.start(dir, 3, "--heartbeat-interval=50", "--election-timeout=500")) {
+      cluster.stop(2);
+      for (int i = 0; i < 2; i++) {
+        cluster.stop(i);
+        cluster.restart(i, certificates);
+      }
+      for (int i = 0; i < 2; i++) {
+        String[] flags = updateUrl(cluster, i, certificates);
+        cluster.stop(i);
+        cluster.restart(i, flags);
+      }
+      cluster.restart(2, certificates);
+    }
+  }
+
+  private String[] certificates() throws Exception {
+    TestAuthority authority = new TestAuthority(dir, "authority");
+    Certificate peer = authority.issue("peer");
+    return new String[] {
+      "--peer-cert-file=" + peer.file(),
+      "--peer-key-file=" + peer.key(),
+      "--peer-client-cert-auth",
+      "--peer-trusted-ca-file=" + authority.file()
+    };
+  }
+
+  /** Changes a member's peer URL to https, and returns the flags for its next start. */
+  private static String[] updateUrl(TestCluster cluster, int i, String[] certificates) {
+    String url = cluster.peerUrl(i).replace("http:", "https:");
+    long id = MemberId.of(cluster.member(i).node().status().self()).value();
+    try (MemberClient client = new MemberClient(cluster, i)) {
+      assertThat(client.memberUpdate(id, url).getMembersList()).hasSize(3);
+    }
+    String[] flags = Arrays.copyOf(certificates, certificates.length + 1);
+    flags[certificates.length] = "--listen-peer-urls=" + url;
+    return flags;
   }
 
   /** Restarts a member. The others serve requests in the meantime, and replicate data to the member afterwards. */

@@ -141,7 +141,7 @@ final class Acceptor {
       return Optional.empty();
     }
     peer.counters().accepted();
-    Endpoint.find(claimedEndpoint).ifPresent(peer::suggest);
+    peer.suggest(claimedEndpoint);
     peer.retryNow();
     return Optional.of(peer.counters());
   }

@@ -29,8 +29,8 @@ record ConnectionSecurity(
   }
 
   /** @param host the address as configured */
-  Encryption outbound(NodeId peer, InetSocketAddress host) {
-    boolean isEncrypted = usesTls.getOrDefault(peer, mode != TlsMode.ACCEPT);
+  Encryption outbound(NodeId peer, InetSocketAddress host, boolean peerClaimsTls) {
+    boolean isEncrypted = peerClaimsTls || usesTls.getOrDefault(peer, mode != TlsMode.ACCEPT);
     return Encryption.ofOutbound(tls.filter(contexts -> isEncrypted), host);
   }
 

@@ -44,10 +44,10 @@ final class Peer {
   }
 
   /**
-   * Alternates between the peer's address and the one that the peer claims, until a connection succeeds. Either side may
-   * have missed a change of the address.
+   * Alternates between the peer's endpoint and the one that the peer claims, until a connection succeeds. Either side may
+   * have missed a change of the endpoint. A claim can turn TLS on, but not off.
    */
-  void suggest(InetSocketAddress claimed) {
+  void suggest(String claimed) {
     messages.suggest(claimed);
     bulk.suggest(claimed);
   }

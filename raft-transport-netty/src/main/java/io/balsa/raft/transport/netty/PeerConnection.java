@@ -72,9 +72,13 @@ final class PeerConnection {
 
   // Used by the event loop only.
   private InetSocketAddress configured;
-  private @Nullable InetSocketAddress suggested;
 
-  /** The address of the current or next attempt: {@code configured} or {@code suggested}. */
+  /** The endpoint that the peer claimed last. It outlasts {@link #moveTo}, because a log can contain old endpoints. */
+  private String suggested = "";
+
+  private boolean usesSuggested;
+
+  /** The address of the latest attempt: {@code configured} or {@code suggested}. */
   private InetSocketAddress address;
 
   private final Backoff backoff = new Backoff();
@@ -183,8 +187,7 @@ final class PeerConnection {
     runOnLoop(
         () -> {
           configured = newAddress;
-          suggested = null;
-          address = newAddress;
+          usesSuggested = false;
           backoff.reset();
           if (state == State.BACKING_OFF) {
             onBackoffElapsed();
@@ -194,8 +197,8 @@ final class PeerConnection {
         });
   }
 
-  void suggest(InetSocketAddress claimed) {
-    runOnLoop(() -> suggested = Endpoint.areEqual(claimed, configured) ? null : claimed);
+  void suggest(String claimed) {
+    runOnLoop(() -> suggested = claimed);
   }
 
   void send(List<GroupMessage> messages) {
@@ -287,6 +290,7 @@ final class PeerConnection {
 
   private void connect() {
     state = State.CONNECTING;
+    address = usesSuggested ? Endpoint.find(suggested).orElse(configured) : configured;
     settings
         .addresses()
         .lookUp(address, loop)
@@ -306,6 +310,7 @@ final class PeerConnection {
   private void connectTo(InetSocketAddress target) {
     host = target.getAddress();
     int timeoutMillis = (int) settings.config().connectTimeout().toMillis();
+    boolean claimsTls = usesSuggested && Endpoint.usesTls(suggested).orElse(false);
     ChannelFuture attempt =
         settings
             .sockets()
@@ -313,7 +318,7 @@ final class PeerConnection {
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMillis)
             .handler(
                 ConnectionPipeline.endingWith(
-                    settings.security().outbound(peer, address),
+                    settings.security().outbound(peer, address, claimsTls),
                     frames -> {
                       frames.limitBodiesTo(Handshake.ANSWER_BYTES_MAX);
                       return new OutboundConnection(this, settings, frames);
@@ -415,7 +420,7 @@ final class PeerConnection {
 
   private void backOff(String because) {
     state = State.BACKING_OFF;
-    address = suggested != null && address.equals(configured) ? suggested : configured;
+    usesSuggested = !usesSuggested && !suggested.isEmpty();
     channel = null;
     dropAll(because);
     cancelRetry();
