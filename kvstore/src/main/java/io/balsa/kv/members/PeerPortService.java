@@ -2,6 +2,7 @@ package io.balsa.kv.members;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.KvException;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
@@ -79,10 +80,12 @@ public final class PeerPortService implements UnknownPeerHandler {
           if (failure != null) {
             throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
           }
+          MemberList list = members.list();
           return Bytes.wrap(
               MembersResponse.newBuilder()
                   .setClusterId(context.clusterId())
-                  .addAllMembers(members.members())
+                  .addAllMembers(list.members())
+                  .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
                   .build()
                   .toByteArray());
         });

@@ -6,10 +6,12 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.driver.OfflineLog;
 import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
@@ -74,6 +76,8 @@ final class ForceNewCluster {
       directory.changeIdentity(old.asOnlyMember(new SecureRandom().nextLong(), Kind.FORCING));
     }
     MembershipEntry entry = makeOnlyVoter(directory, state);
+    // No other member can repair this one now. Damage that remains is detected again.
+    new RepairRecord(Disk.ofSystem(), directory.path()).discard();
     long clusterId = directory.identity().clusterId();
     directory.changeIdentity(old.asOnlyMember(clusterId, Kind.FORCED));
     log.warn(

@@ -164,7 +164,7 @@ final class MemberBootstrap {
               + new MemberId(self.getID())
               + " has already been bootstrapped, but its data isn't in "
               + config.dataDir()
-              + ". Restore its data directory, or remove the member (etcdctl member remove) and add a"
+              + ". Correct --data-dir, or remove the member (etcdctl member remove) and add a"
               + " new one");
     }
   }

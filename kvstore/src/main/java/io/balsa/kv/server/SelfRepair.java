@@ -50,8 +50,8 @@ public final class SelfRepair {
    * other members must be able to commit this change without the damaged member. The new member becomes a voter when
    * it has caught up (docs/decisions/0014).
    *
-   *   1. query the member list              if there is no response, the repair fails. If this member isn't in the
-   *                                         list, it was removed from the cluster
+   *   1. query the member list              if there is no response, the repair fails. If the response names this
+   *                                         member as removed, it stops
    *   2. choose the id of the new member    and write it to the file "repair"; every restart continues this repair
    *   3. request the replacement            from the leader, which calls back at this member's peer URL (MemberReplacer);
    *                                         repeating it is harmless
@@ -239,7 +239,7 @@ public final class SelfRepair {
     return others;
   }
 
-  /** Sends the request to one peer after the other until a member of this cluster responds. */
+  /** Sends the request to one peer after the other until one responds that knows this member. */
   private MembersResponse query(
       Set<URI> others,
       Function<URI, CompletableFuture<MembersResponse>> request,
@@ -252,10 +252,14 @@ public final class SelfRepair {
       for (URI peer : others) {
         try {
           MembersResponse answer = request.apply(peer).join();
-          if (answer.getClusterId() == self.clusterId() && answer.getMembersCount() > 0) {
+          // A member that bootstraps again after the loss of its disk has the same cluster id.
+          boolean knowsSelf =
+              contains(answer, self.member())
+                  || answer.getRemovedIdsList().contains(self.member().value());
+          if (answer.getClusterId() == self.clusterId() && knowsSelf) {
             return answer;
           }
-          failures.add(peer + " belongs to another cluster");
+          failures.add(peer + " doesn't know this member, or belongs to another cluster");
         } catch (CompletionException e) {
           failures.add(peer + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage());
         }

@@ -339,6 +339,43 @@ final class SelfRepairTest {
     assertThat(startupFailure()).isInstanceOf(RemovedException.class);
   }
 
+  /** The founder has lost its disk, and its flags have created an empty cluster with the same id. */
+  @Test
+  void memberWithTheOnlyCopyIsNotDeclaredRemoved() throws Exception {
+    try (TestCluster grown =
+        TestCluster.start(
+            dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
+      ServerConfig firstFlags = grown.config(0);
+      try (MemberClient client = new MemberClient(grown, 0)) {
+        var unused = client.memberAdd(grown.peerUrl(grown.reserveMember()), false);
+      }
+      grown.join(1);
+      grown.awaitReady(1);
+      grown.stop(1);
+      grown.stop(0);
+      FileTree.delete(grown.dataDir(0));
+      try (KvServer empty = KvServer.start(firstFlags)) {
+        empty.ready().get(30, TimeUnit.SECONDS);
+        SelfRepair repair = new SelfRepair(grown.config(1), fastClock());
+        assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
+            .hasMessageContaining("doesn't know this member");
+      }
+      assertThat(grown.dataDir(1).resolve("removed")).doesNotExist();
+    }
+  }
+
+  @Test
+  void forceNewClusterEndsARepairThatNoLeaderCanConfirm() throws Exception {
+    repairRecord().recordDamage("the disk is outdated");
+    repairRecord().begin(new PendingRepair(before, new MemberId(4711), "the disk is outdated"));
+    cluster.stop(1);
+    cluster.stop(2);
+    cluster.restart(DAMAGED, "--force-new-cluster");
+    cluster.stop(DAMAGED);
+    cluster.restart(DAMAGED);
+    assertThat(identity().member()).isEqualTo(before);
+  }
+
   @Test
   void interruptedRepairKeepsNewMemberId() throws Exception {
     RepairRecord repairRecord = repairRecord();

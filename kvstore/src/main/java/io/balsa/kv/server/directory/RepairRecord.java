@@ -108,6 +108,11 @@ public final class RepairRecord {
           REPAIRS,
           String.join("\n", times.subList(Math.max(0, times.size() - TIMES_MAX), times.size())));
     }
+    discard();
+  }
+
+  /** Durably deletes the records of the damage and of a repair in progress. */
+  public void discard() {
     delete(DAMAGED);
     delete(REPAIR);
   }

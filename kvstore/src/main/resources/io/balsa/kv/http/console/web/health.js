@@ -96,7 +96,7 @@ function alarms(status) {
           level: 'bad',
           alarm: raised,
           title: `The data of ${name} differs from the other members’`,
-          advice: 'Remove this member, and add it again with an empty data directory.',
+          advice: 'It isn’t known which member is wrong, so keep all data directories. Compare the members with etcdctl endpoint hashkv --cluster.',
         };
   });
 }
