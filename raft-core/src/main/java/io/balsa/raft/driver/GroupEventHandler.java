@@ -160,7 +160,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   void propose(Bytes command, ProposalListener<R> listener, long now) {
     if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX
-        || context.host().memory().isLogBacklogFull()) {
+        || (isLogBacklogFull() && core.role() != Role.LEADER)) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
     }
@@ -247,13 +247,14 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
-  private static boolean addsEntries(Message message) {
-    return message instanceof ProposeRequest
-        || (message instanceof AppendRequest append && !append.entries().isEmpty());
+  private boolean isLogBacklogFull() {
+    return context.host().memory().isLogBacklogFull();
   }
 
   void receive(NodeId from, Message message, long now) {
-    if (addsEntries(message) && context.host().memory().isLogBacklogFull()) {
+    if (message instanceof AppendRequest append
+        && !append.entries().isEmpty()
+        && isLogBacklogFull()) {
       return; // Raft tolerates lost messages.
     }
     if (message instanceof InstallSnapshotRequest request) {
@@ -290,6 +291,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   private void feed(Input input, long now) {
     ProtocolLog.input(context.host().self(), context.group(), input);
+    core.setLogBacklogFull(isLogBacklogFull());
     core.step(now, input);
   }
 

@@ -80,6 +80,9 @@ final class CoreState {
   /** Whether the leader has forbidden log compaction, because a member is recovering from a snapshot. */
   boolean mustRetainLog;
 
+  /** See {@link RaftCore#setLogBacklogFull}. */
+  boolean isLogBacklogFull;
+
   /** The last entry that this node itself no longer needs, because a snapshot or the durable state includes it. */
   long compactableThrough;
 

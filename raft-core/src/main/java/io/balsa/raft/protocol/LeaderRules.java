@@ -110,7 +110,7 @@ final class LeaderRules {
         return Optional.of(RejectReason.TOO_LARGE);
       }
     }
-    return leader.uncommitted.hasRoomFor(bytesOf(commands))
+    return !state.isLogBacklogFull && leader.uncommitted.hasRoomFor(bytesOf(commands))
         ? Optional.empty()
         : Optional.of(RejectReason.OVERLOADED);
   }
@@ -493,8 +493,22 @@ final class LeaderRules {
       return;
     }
     if (overdue >= 0) {
+      probeDisk(leader);
       witnessReplication.onHeartbeatDue();
       sendHeartbeats(leader);
+    }
+  }
+
+  /**
+   * Appends an empty entry while the backlog of other groups keeps this group from writing. Without a pending entry, the
+   * leader wouldn't notice that its disk is stalled, and would reject proposals instead of stepping down (trap L16).
+   */
+  private void probeDisk(LeaderState leader) {
+    long lastIndex = state.log.lastIndex();
+    if (state.isLogBacklogFull
+        && leader.transfer.isEmpty()
+        && state.writes.persistedIndex() == lastIndex) {
+      state.append(Entry.noop(new EntryId(state.term(), lastIndex + 1)));
     }
   }
 

@@ -122,6 +122,11 @@ public final class RaftCore {
     state.persistCommitHint(1);
   }
 
+  /** Sets whether so many entries of the host's groups wait for the disk that a leader must reject proposals. */
+  public void setLogBacklogFull(boolean isFull) {
+    state.isLogBacklogFull = isFull;
+  }
+
   /** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
     followerRules.rejectLostProposals();

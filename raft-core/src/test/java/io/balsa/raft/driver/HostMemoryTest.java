@@ -28,11 +28,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The groups of a host share its memory limits. */
 @Timeout(120)
@@ -101,15 +104,72 @@ final class HostMemoryTest {
     assertThat(groups.get(0).propose(Bytes.utf8("x")).join()).isInstanceOf(Outcome.Committed.class);
   }
 
-  private List<RaftNode<Long>> openGroups(LogStore log) {
+  /** The group has written nothing since the disk stalled. Its proposals come from the leader or from a follower. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void groupLeavesAHostWhoseStalledDiskHasABacklogOfOtherGroups(int proposer) {
+    MemoryNetwork network = new MemoryNetwork();
+    FaultyLogStore log = new FaultyLogStore(new MemoryLogStore());
+    List<NodeId> voters = List.of(SELF, NodeId.of("b"), NodeId.of("c"));
+    List<RaftNode<Long>> nodes = new ArrayList<>();
+    for (NodeId id : voters) {
+      RaftHost host = startHost(id, network, id.equals(SELF) ? log : new MemoryLogStore());
+      nodes.add(host.openGroup(GroupId.of(GROUPS), new Count(), voters));
+    }
+    List<RaftNode<Long>> others = openGroups(hosts.get(0));
+    await(
+        () -> {
+          nodes.forEach(node -> node.transferLeadership(SELF).exceptionally(e -> null).join());
+          return nodes.get(0).status().isLeader() && commits(nodes.get(0));
+        });
+    log.stall();
+    try {
+      for (RaftNode<Long> other : others) {
+        long before = other.status().lastIndex();
+        var outcome = other.propose(Bytes.wrap(new byte[COMMAND_BYTES]));
+        await(() -> outcome.isDone() || other.status().lastIndex() > before);
+      }
+      await(
+          () -> {
+            Outcome<Long> outcome = nodes.get(proposer).propose(Bytes.utf8("x")).join();
+            assertThat(outcome).isNotInstanceOf(Outcome.Unknown.class);
+            return !nodes.get(0).status().isLeader();
+          });
+      await(() -> commits(nodes.get(1)));
+    } finally {
+      log.resume();
+    }
+  }
+
+  private static boolean commits(RaftNode<Long> node) {
+    return node.propose(Bytes.utf8("x")).join() instanceof Outcome.Committed;
+  }
+
+  private static void await(BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    while (!condition.getAsBoolean()) {
+      assertThat(deadline - System.nanoTime()).as("the time left").isPositive();
+      LockSupport.parkNanos(1_000_000);
+    }
+  }
+
+  private RaftHost startHost(NodeId id, MemoryNetwork network, LogStore log) {
     RaftHost host =
-        RaftHost.builder(SELF)
-            .transport(new MemoryNetwork().transport(SELF))
+        RaftHost.builder(id)
+            .transport(network.transport(id))
             .logStore(log)
             .snapshotStore(new MemorySnapshotStore())
             .config(CONFIG)
             .start();
     hosts.add(host);
+    return host;
+  }
+
+  private List<RaftNode<Long>> openGroups(LogStore log) {
+    return openGroups(startHost(SELF, new MemoryNetwork(), log));
+  }
+
+  private static List<RaftNode<Long>> openGroups(RaftHost host) {
     List<RaftNode<Long>> groups =
         IntStream.range(0, GROUPS)
             .mapToObj(group -> host.openGroup(GroupId.of(group), new Count(), List.of(SELF)))
