@@ -22,7 +22,7 @@ public record DescriptorPlan(int limit) {
 
   private static final Pattern SOFT_LIMIT = Pattern.compile("Max open files +([0-9]+)");
 
-  /** For the JVM and its libraries, listening sockets, event loops, snapshots and the connections of peers. */
+  /** For the JVM and its libraries, listening sockets, snapshots, and up to six connections for each peer. */
   private static final int PROCESS_FILES = 192;
 
   /** The Raft log and the state each get this fraction of the limit. */
@@ -55,7 +55,7 @@ public record DescriptorPlan(int limit) {
     return limit / STORAGE_FRACTION < STATE_FILES_AMPLE ? limit / STORAGE_FRACTION : -1;
   }
 
-  /** The connections to the client, HTTP and metrics ports together. */
+  /** The connections to the client, HTTP and metrics ports together, and the threads that serve them. */
   public int clientConnections() {
     return limit - PROCESS_FILES - NettyTransport.STRANGERS_MAX - 2 * (limit / STORAGE_FRACTION);
   }

@@ -30,6 +30,8 @@ public record ClientLimits(
   /** The approximate heap size of an open call. */
   private static final int CALL_BYTES = 4 << 10;
 
+  private static final int EVENT_LOOP_DESCRIPTORS = 3;
+
   private static final int CANCELLATIONS_MAX = 20_000;
 
   /** The fraction of all connections that is reserved for the monitoring ports. */
@@ -37,10 +39,11 @@ public record ClientLimits(
 
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(10);
 
-  /** @param descriptors the number of file descriptors for the connections to all ports together */
+  /** @param descriptors the number of file descriptors for the connections to all ports, and for their threads */
   public static ClientLimits of(
       MemoryPlan plan, int descriptors, ClientMemory memory, ListPacer pacer, int messageBytesMax) {
-    int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, descriptors);
+    int sockets = descriptors - ClientPort.WORKERS * EVENT_LOOP_DESCRIPTORS;
+    int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, sockets);
     int monitoring = connections / MONITORING_FRACTION;
     return new ClientLimits(
         memory,

@@ -51,6 +51,10 @@ public final class ClientPort implements AutoCloseable {
   /** The period to which {@link ClientLimits#cancellationsMax} applies. */
   private static final int CANCELLATIONS_SECONDS = 10;
 
+  /** Half the number of processors, up to 32. Handlers are so short that more threads only add context switches. */
+  static final int WORKERS =
+      Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+
   private static final Duration DRAIN_MAX = Duration.ofSeconds(2);
   private static final Duration CLOSE_MAX = Duration.ofSeconds(2);
 
@@ -94,7 +98,7 @@ public final class ClientPort implements AutoCloseable {
       ClientLimits limits) {
     int bodyBytesMax = settings.jsonBytesMax();
     EventLoopGroup acceptor = eventLoops(1, "kv-accept");
-    EventLoopGroup workers = eventLoops(workerCount(), "kv-client");
+    EventLoopGroup workers = eventLoops(WORKERS, "kv-client");
     OpenCalls calls = new OpenCalls(limits);
     calls.startChecks(workers.next());
     NettyServerBuilder builder =
@@ -154,11 +158,6 @@ public final class ClientPort implements AutoCloseable {
   private static EventLoopGroup eventLoops(int threads, String name) {
     return new MultiThreadIoEventLoopGroup(
         threads, new DefaultThreadFactory(name, true), ReservedPort.ioHandlers());
-  }
-
-  /** Returns half the number of processors. Handlers are so short that more threads only add context switches. */
-  private static int workerCount() {
-    return Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
   }
 
   /** Rejects new connections and calls; calls in flight continue. */

@@ -124,8 +124,10 @@ final class ClientLimitsTest {
 
   @Test
   void allPortsTogetherUseOnlyTheirFileDescriptors() {
+    int threads = Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     ClientLimits few =
-        ClientLimits.of(MemoryPlan.DEFAULT, 256, limits.memory(), limits.pacer(), MIB);
+        ClientLimits.of(
+            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), limits.pacer(), MIB);
     assertThat(few.connections().connectionsMax()).isEqualTo(224);
     assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
   }
