@@ -8,6 +8,8 @@ import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.watch.WatchHub;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,9 @@ final class LockQueueCall<T> {
 
   /** The TTL of the lease that is granted if the client specifies no lease, as in etcd. This lease is never renewed. */
   private static final long SESSION_TTL_SECONDS = 60;
+
+  private static final Executor RETRY =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
   /*
    * Calls with the same lease share a key, and each of them has a claim on it. The state machine
@@ -216,14 +221,15 @@ final class LockQueueCall<T> {
     }
   }
 
-  /** Repeats the command while this member has no leader. */
+  /** Repeats the command while there is no leader, or while the leader is overloaded. */
   private CompletableFuture<TxnResponse> leave(LockTicket ticket, boolean releasesIfLast) {
     return queue
         .leave(ticket, options.lease(), releasesIfLast)
         .exceptionallyCompose(
             failure ->
-                is(KvError.NOT_PROPOSED, failure)
-                    ? leave(ticket, releasesIfLast)
+                is(KvError.NOT_PROPOSED, failure) || is(KvError.TOO_MANY_REQUESTS, failure)
+                    ? CompletableFuture.runAsync(() -> {}, RETRY)
+                        .thenCompose(paused -> leave(ticket, releasesIfLast))
                     : CompletableFuture.failedFuture(failure));
   }
 

@@ -14,6 +14,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -55,6 +57,7 @@ public final class LocalTestReplica implements Replica {
 
   private final Log log;
   private volatile boolean isLeader;
+  private final AtomicBoolean isOverloadedOnce = new AtomicBoolean();
   private final Gate barriers = new Gate();
   private final Gate proposals = new Gate();
 
@@ -108,12 +111,20 @@ public final class LocalTestReplica implements Replica {
     return proposals.delayed();
   }
 
+  public void rejectNextProposal() {
+    isOverloadedOnce.set(true);
+  }
+
   public void holdProposals(boolean hold) {
     proposals.close(hold);
   }
 
   @Override
   public CompletableFuture<Outcome<KvResult>> propose(Bytes command) {
+    if (isOverloadedOnce.getAndSet(false)) {
+      return CompletableFuture.completedFuture(
+          new Outcome.Rejected<>(RejectReason.OVERLOADED, leader()));
+    }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
     proposals.run(() -> outcome.complete(log.append(command)));
     return outcome;

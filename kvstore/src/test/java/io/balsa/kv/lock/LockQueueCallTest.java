@@ -175,6 +175,17 @@ final class LockQueueCallTest {
   }
 
   @Test
+  void cleanUpIsRepeatedIfTheLeaderIsOverloaded() throws Exception {
+    resultOf(call(newLease()));
+    CompletableFuture<LockQueueCall.Grant> waiting = call(newLease());
+    awaitReads();
+    assertThat(keys()).hasSize(2);
+    replica.rejectNextProposal();
+    waiting.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
   void delayedCleanUpSparesRecreatedKey() throws Exception {
     resultOf(call(newLease()));
     long lease = newLease();
