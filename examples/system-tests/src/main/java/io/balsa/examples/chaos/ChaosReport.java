@@ -41,8 +41,7 @@ record ChaosReport(
     for (Map.Entry<String, Tally> phase : tallies.entrySet()) {
       Tally tally = phase.getValue();
       if (!faults.containsKey(phase.getKey())) {
-        boolean isCold = phase.getKey().equals(ChaosRun.WARM_UP_PHASE);
-        if (!isCold && tally.nanos() > 0 && tally.okRate() < CALM_OK_RATE_MIN) {
+        if (tally.nanos() > 0 && tally.okRate() < CALM_OK_RATE_MIN) {
           phases.add(phase.getKey());
         }
       } else {

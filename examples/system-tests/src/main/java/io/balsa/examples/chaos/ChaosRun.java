@@ -43,9 +43,6 @@ import java.util.stream.Stream;
 
 /** One chaos run, from the start of the members to the verdicts. Single-threaded. */
 final class ChaosRun {
-  /** The phase in which the JVMs are still slow, so that it has no minimum rate. */
-  static final String WARM_UP_PHASE = "warm-up";
-
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration WARM_UP = Duration.ofSeconds(4);
 
@@ -104,7 +101,7 @@ final class ChaosRun {
       Findings revisions = new Findings("revisions", progress::log);
       startProbes(world, new Revisions(revisions));
       ClientThreads clients = new ClientThreads(plan, workload, recorder, this::members);
-      recorder.phase(WARM_UP_PHASE);
+      recorder.phase("warm-up");
       pause(WARM_UP);
       Findings liveness = new Findings("liveness", progress::log);
       if (plan.failpoints()) {
