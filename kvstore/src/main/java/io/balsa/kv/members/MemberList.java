@@ -8,7 +8,6 @@ import io.balsa.kv.request.MemberDirectory;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -53,14 +53,14 @@ public final class MemberList implements MemberDirectory {
     }
     return Membership.ofVoters(data.keySet())
         .withEndpoints(endpoints)
-        .withData(MembershipData.ofMembers(data));
+        .withData(Membership.Data.ofMembers(data));
   }
 
   /** Returns the data of a membership from which all members except one are removed. */
-  public MembershipData dataWithOnly(MemberId survivor) {
+  public Membership.Data dataWithOnly(MemberId survivor) {
     List<MemberId> others =
         membership.members().stream().map(MemberId::of).filter(id -> !id.equals(survivor)).toList();
-    return new MembershipData(membership.data().members(), removedAnd(others));
+    return new Membership.Data(membership.data().members(), removedAnd(others));
   }
 
   Membership membership() {
@@ -80,6 +80,10 @@ public final class MemberList implements MemberDirectory {
   @Override
   public boolean isPendingVoter(MemberId id) {
     return membership.promotable().contains(id.toNodeId());
+  }
+
+  boolean isOnlyVoter(MemberId id) {
+    return !membership.isJoint() && membership.voters().equals(Set.of(id.toNodeId()));
   }
 
   /** Returns whether the member has left. During its removal, a voter is still a member. */

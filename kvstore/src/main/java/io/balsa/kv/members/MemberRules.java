@@ -8,7 +8,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.Collections;
@@ -69,7 +68,7 @@ final class MemberRules {
       throw refusalForPendingVoters(id);
     }
     return MembershipChange.removing(membershipId, membership, id.toNodeId())
-        .withData(new MembershipData(new TreeMap<>(), list.removedAnd(List.of(id))));
+        .withData(new Membership.Data(new TreeMap<>(), list.removedAnd(List.of(id))));
   }
 
   /**
@@ -199,7 +198,7 @@ final class MemberRules {
     return change
         .withEndpoints(Map.of(node, MemberList.endpoint(member)))
         .withData(
-            new MembershipData(new TreeMap<>(Map.of(node, MemberList.encode(member))), groupData));
+            new Membership.Data(new TreeMap<>(Map.of(node, MemberList.encode(member))), groupData));
   }
 
   private static SortedSet<NodeId> with(SortedSet<NodeId> nodes, NodeId node) {

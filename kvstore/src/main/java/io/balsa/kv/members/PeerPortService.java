@@ -45,10 +45,16 @@ public final class PeerPortService implements UnknownPeerHandler {
     return members.list().removed().stream().anyMatch(id -> id.toNodeId().equals(node));
   }
 
-  /** A member with a leader learns of new members from its log. */
+  /**
+   * A member with a leader learns of new members from its log. The only voter can't have missed a change: a caller that
+   * it doesn't know belongs to an earlier cluster with the same id.
+   */
   @Override
   public boolean admits(NodeId node) {
-    return !context.hasLeader() && node.value().matches("[0-9a-f]{16}");
+    return context.replica().isOpen()
+        && !context.hasLeader()
+        && node.value().matches("[0-9a-f]{16}")
+        && !new MemberList(context.replica().status().membership()).isOnlyVoter(context.self());
   }
 
   @Override

@@ -9,7 +9,6 @@ import io.balsa.kv.proto.Member;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.membership.MembershipRules;
 import java.time.Duration;
@@ -176,7 +175,7 @@ final class MemberRulesTest {
     List<MemberId> ids = LongStream.rangeClosed(1001, 4000).mapToObj(MemberId::new).toList();
     MemberList after =
         new MemberList(
-            list.membership().withData(new MembershipData(new TreeMap<>(), list.removedAnd(ids))));
+            list.membership().withData(new Membership.Data(new TreeMap<>(), list.removedAnd(ids))));
     assertThat(after.removed()).hasSize(256).endsWith(new MemberId(4000));
   }
 

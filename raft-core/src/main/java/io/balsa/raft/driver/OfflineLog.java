@@ -5,7 +5,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
@@ -75,7 +74,7 @@ public final class OfflineLog {
       GroupId group,
       NodeId self,
       Optional<EntryId> lastApplied,
-      Function<Membership, MembershipData> data) {
+      Function<Membership, Membership.Data> data) {
     RestoredState restored = log.open(group);
     if (restored.isEmpty()) {
       throw new StorageException(

@@ -36,8 +36,41 @@ public record Membership(
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
-    MembershipData data) {
+    Data data) {
   public static final int PRIORITY_MAX = 1_000;
+
+  /**
+   * Application data that is part of a membership, such as the names and public addresses of the members. Raft
+   * doesn't interpret it. It changes in the same log entry as the members, so an application needs no member list of its
+   * own. Every membership entry and every snapshot repeats it, so keep it small. Immutable.
+   *
+   * @param members the data of each member, at most {@link #BYTES_MAX} bytes each. It is removed together with the member
+   * @param group the data that belongs to no member, at most {@link #BYTES_MAX} bytes
+   */
+  public record Data(SortedMap<NodeId, Bytes> members, Bytes group) {
+    public static final int BYTES_MAX = 16 << 10;
+
+    public static final Data NONE = new Data(new TreeMap<>(), Bytes.EMPTY);
+
+    /** @throws IllegalArgumentException if a value is too large */
+    public Data {
+      members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
+      members.forEach(Data::checkSize);
+      checkSize("the group", group);
+    }
+
+    public static Data ofMembers(Map<NodeId, Bytes> members) {
+      return new Data(new TreeMap<>(members), Bytes.EMPTY);
+    }
+
+    private static void checkSize(Object owner, Bytes data) {
+      if (data.size() > BYTES_MAX) {
+        throw new IllegalArgumentException(
+            "the data of %s has %d bytes, but at most %d are allowed"
+                .formatted(owner, data.size(), BYTES_MAX));
+      }
+    }
+  }
 
   /** The membership of a node that hasn't received a membership from a leader yet. */
   public static final Membership NONE = new Membership(emptySet(), emptySet(), emptySet());
@@ -58,7 +91,7 @@ public record Membership(
     SortedSet<NodeId> members = union(voters, outgoingVoters, learners);
     endpoints = immutable(retain(endpoints, members));
     priorities = immutable(retain(priorities, members));
-    data = new MembershipData(retain(data.members(), members), data.group());
+    data = new Data(retain(data.members(), members), data.group());
     members.retainAll(witnesses);
     witnesses = immutable(members);
   }
@@ -76,7 +109,7 @@ public record Membership(
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
         emptySet(),
-        MembershipData.NONE);
+        Data.NONE);
   }
 
   public Membership(
@@ -128,7 +161,7 @@ public record Membership(
   }
 
   /** Returns a copy with this data. Use it for the initial membership of a group. */
-  public Membership withData(MembershipData newData) {
+  public Membership withData(Data newData) {
     return new Membership(
         voters, outgoingVoters, learners, promotable, endpoints, priorities, witnesses, newData);
   }

@@ -42,7 +42,7 @@ public record MembershipChange(
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
-    MembershipData data) {
+    Membership.Data data) {
   private static final int ENDPOINT_LENGTH_MAX = 1000;
 
   /** The encoded size of {@code requiresCaughtUpVoters} and {@code expected}. */
@@ -63,7 +63,7 @@ public record MembershipChange(
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
         Collections.emptySortedSet(),
-        MembershipData.NONE);
+        Membership.Data.NONE);
   }
 
   public MembershipChange(
@@ -229,7 +229,7 @@ public record MembershipChange(
     return with(endpoints, priorities, new TreeSet<>(newWitnesses), data);
   }
 
-  public MembershipChange withData(MembershipData newData) {
+  public MembershipChange withData(Membership.Data newData) {
     return with(endpoints, priorities, witnesses, newData);
   }
 
@@ -237,7 +237,7 @@ public record MembershipChange(
       SortedMap<NodeId, String> newEndpoints,
       SortedMap<NodeId, Integer> newPriorities,
       SortedSet<NodeId> newWitnesses,
-      MembershipData newData) {
+      Membership.Data newData) {
     return new MembershipChange(
         expected,
         voters,

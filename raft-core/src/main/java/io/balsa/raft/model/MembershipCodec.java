@@ -72,7 +72,7 @@ final class MembershipCodec {
   }
 
   private static int versionOf(Membership membership) {
-    if (!membership.data().equals(MembershipData.NONE)) {
+    if (!membership.data().equals(Membership.Data.NONE)) {
       return VERSION_DATA;
     }
     if (!membership.priorities().isEmpty() || !membership.witnesses().isEmpty()) {
@@ -104,8 +104,8 @@ final class MembershipCodec {
               hasRoles ? readMap(in, DataInput::readInt) : Collections.emptySortedMap(),
               hasRoles ? readNodes(in) : Collections.emptySortedSet(),
               version >= VERSION_DATA
-                  ? new MembershipData(readMap(in, MembershipCodec::readBytes), readBytes(in))
-                  : MembershipData.NONE);
+                  ? new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in))
+                  : Membership.Data.NONE);
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");

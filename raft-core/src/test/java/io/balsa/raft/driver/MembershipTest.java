@@ -11,7 +11,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RejectReason;
@@ -177,7 +176,7 @@ final class MembershipTest {
       commit(
           cluster,
           change(Optional.empty(), ids(cluster.all()), Set.of())
-              .withData(new MembershipData(new TreeMap<>(names), Bytes.utf8("group"))));
+              .withData(new Membership.Data(new TreeMap<>(names), Bytes.utf8("group"))));
       Set<NodeId> voters = ids(cluster.except(leaving));
       commit(cluster, Optional.empty(), voters, Set.of());
       for (int i = 1; i <= 100; i++) {
@@ -187,7 +186,7 @@ final class MembershipTest {
       commit(cluster, Optional.empty(), voters, Set.of(added.id));
       cluster.await(
           "the new member", () -> added.node.status().committedMembership().contains(added.id));
-      MembershipData data = added.node.status().committedMembership().data();
+      Membership.Data data = added.node.status().committedMembership().data();
       assertThat(data.members()).containsOnly(Map.entry(leader.id, Bytes.utf8("stays")));
       assertThat(data.group()).isEqualTo(Bytes.utf8("group"));
     }

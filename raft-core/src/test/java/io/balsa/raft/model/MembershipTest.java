@@ -47,14 +47,14 @@ final class MembershipTest {
         Map.of(NodeId.of("a"), Bytes.utf8("one"), NodeId.of("left"), Bytes.utf8("two"));
     Membership all =
         Membership.ofVoters(nodes("a", "b"))
-            .withData(new MembershipData(new TreeMap<>(members), Bytes.utf8("group")));
+            .withData(new Membership.Data(new TreeMap<>(members), Bytes.utf8("group")));
     assertThat(Membership.decode(all.encode())).isEqualTo(all);
     assertThat(all.data().members()).containsOnlyKeys(NodeId.of("a"));
     MembershipChange change =
         MembershipChange.keepingMembers(new EntryId(1, 1), all).withData(all.data());
     assertThat(MembershipChange.decode(change.encode())).isEqualTo(change);
-    Bytes large = Bytes.wrap(new byte[MembershipData.BYTES_MAX + 1]);
-    assertThatThrownBy(() -> MembershipData.ofMembers(Map.of(NodeId.of("a"), large)))
+    Bytes large = Bytes.wrap(new byte[Membership.Data.BYTES_MAX + 1]);
+    assertThatThrownBy(() -> Membership.Data.ofMembers(Map.of(NodeId.of("a"), large)))
         .hasMessageContaining("the data of a has 16385 bytes");
   }
 

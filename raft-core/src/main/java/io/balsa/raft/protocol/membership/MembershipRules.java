@@ -2,7 +2,6 @@ package io.balsa.raft.protocol.membership;
 
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import java.util.Collections;
@@ -34,8 +33,8 @@ public final class MembershipRules {
         data(current.data(), change.data()));
   }
 
-  private static MembershipData data(MembershipData current, MembershipData change) {
-    return new MembershipData(
+  private static Membership.Data data(Membership.Data current, Membership.Data change) {
+    return new Membership.Data(
         merge(current.members(), change.members()),
         change.group().isEmpty() ? current.group() : change.group());
   }

@@ -50,6 +50,7 @@ final class Peer {
   void suggest(String claimed) {
     messages.suggest(claimed);
     bulk.suggest(claimed);
+    requests.suggest(claimed);
   }
 
   /** Returns whether the latest connection attempt used this IP address. */

@@ -7,7 +7,6 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipData;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
@@ -133,7 +132,7 @@ public final class RandomMessages {
     if (random.nextBoolean()) {
       SortedMap<NodeId, Bytes> data = new TreeMap<>();
       voters.forEach(voter -> data.put(voter, Bytes.ofLong(random.nextLong())));
-      membership = membership.withData(new MembershipData(data, Bytes.ofLong(random.nextLong())));
+      membership = membership.withData(new Membership.Data(data, Bytes.ofLong(random.nextLong())));
     }
     return random.nextBoolean()
         ? membership.withWitnesses(learners).withPriorities(priorities(voters))
