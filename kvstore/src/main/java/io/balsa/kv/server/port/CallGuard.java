@@ -2,6 +2,7 @@ package io.balsa.kv.server.port;
 
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.IncompleteHeaders;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -12,6 +13,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,11 @@ final class CallGuard extends Http2FrameListenerDecorator {
   private final ResponseMonitor responses;
   private final PacedFlowController pacing;
 
+  /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
+  private final IncompleteHeaders incomplete;
+
+  private boolean hasSettings;
+
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
 
@@ -45,6 +52,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.connection = handler.connection();
     this.limits = limits;
     this.calls = calls;
+    this.incomplete = new IncompleteHeaders(limits.memory().requests());
     this.requests = new RequestGate(this, handler, grpc, limits);
     this.pacing = PacedFlowController.install(handler, limits.pacer());
     this.responses = new ResponseMonitor(this, handler, pacing, limits.memory().responses());
@@ -68,6 +76,17 @@ final class CallGuard extends Http2FrameListenerDecorator {
                 guard.requests.onClosed(stream);
               }
             });
+  }
+
+  /** Settings are the first frame of every connection. */
+  @Override
+  public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+      throws Http2Exception {
+    if (!hasSettings) {
+      hasSettings = true;
+      ctx.pipeline().addBefore(ctx.name(), null, incomplete);
+    }
+    listener.onSettingsRead(ctx, settings);
   }
 
   @Override
@@ -102,6 +121,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
   /** Returns false if the call is refused. */
   private boolean admit(ChannelHandlerContext ctx, int streamId, Http2Headers headers) {
+    incomplete.onDecoded();
     if (context == null) {
       context = ctx;
       calls.addConnection(this);
@@ -130,6 +150,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
   public int onDataRead(
       ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
+    incomplete.onDecoded();
     Http2Stream stream = connection.stream(streamId);
     return stream == null
         ? listener.onDataRead(ctx, streamId, data, padding, endOfStream)
@@ -139,8 +160,21 @@ final class CallGuard extends Http2FrameListenerDecorator {
   @Override
   public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment)
       throws Http2Exception {
+    incomplete.onDecoded();
     responses.onWindowUpdate(streamId, increment);
     listener.onWindowUpdateRead(ctx, streamId, increment);
+  }
+
+  @Override
+  public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+    incomplete.onDecoded();
+    listener.onPingRead(ctx, data);
+  }
+
+  @Override
+  public void onPingAckRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+    incomplete.onDecoded();
+    listener.onPingAckRead(ctx, data);
   }
 
   /** Cancels the calls that make no progress, if others need their memory. Thread-safe. */

@@ -37,7 +37,6 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
     CallGuard.install(handler, limits, calls);
-    DecodedFrames.install(handler, limits);
     return new TlsInstaller(
         handshakes,
         new PrefaceDetector(
