@@ -3,12 +3,12 @@ package io.balsa.kv.http;
 import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.http.latency.SlowApplyLog;
 import io.balsa.kv.http.latency.SlowRequestLog;
-import io.balsa.kv.http.metrics.DetailMetrics;
 import io.balsa.kv.http.metrics.DiskMetrics;
 import io.balsa.kv.http.metrics.PeerMetrics;
 import io.balsa.kv.http.metrics.PrefixMetrics;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.proto.admin.Activity;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.MemberContext;
@@ -79,6 +79,7 @@ public final class MemberMetrics {
     calls = new CallMetrics(registry, isExtensive, timers, slowRequests);
     disk = new DiskMetrics(registry);
     member.state().onStoreWritten(disk::onStoreWritten);
+    member.state().setApplyTimer(slowApplies);
     leaderChanges =
         Counter.builder()
             .name("etcd_server_leader_changes_seen_total")
@@ -103,7 +104,32 @@ public final class MemberMetrics {
 
   /** Adds the metrics of a member's details. Must be called once. */
   public void addDetails(Supplier<MemberDetails> details) {
-    DetailMetrics.add(details, registry);
+    gauge(
+        "etcd_debugging_mvcc_watcher_total",
+        "Number of open watches.",
+        () -> details.get().getWatches());
+    gauge(
+        "balsa_leases",
+        "Number of leases on the leader, 0 elsewhere.",
+        () -> details.get().getLeases());
+    GaugeWithCallback.builder()
+        .name("balsa_operation_duration_seconds")
+        .help("Durations of clients' reads and writes and of flushes of the log, in the last 10 s.")
+        .labelNames("operation", "quantile")
+        .callback(
+            gauge -> {
+              MemberDetails now = details.get();
+              reportDurations(gauge, "read", now.getReads());
+              reportDurations(gauge, "write", now.getWrites());
+              reportDurations(gauge, "log_flush", now.getLogFlushes());
+            })
+        .register(registry);
+  }
+
+  private static void reportDurations(
+      GaugeWithCallback.Callback gauge, String operation, Activity activity) {
+    gauge.call(activity.getMedianMs() / 1e3, operation, "0.5");
+    gauge.call(activity.getP99Ms() / 1e3, operation, "0.99");
   }
 
   /**

@@ -136,8 +136,7 @@ final class LocalMember {
     this.membership = membership(tls);
     raft.add("the peer transport", membership.transport()::close);
     this.peers = new PeerCalls(membership.transport());
-    SlowApplyLog timedState = new SlowApplyLog(state, config.slowLimits());
-    this.metrics = metrics(timedState);
+    this.metrics = newMetrics();
     this.auth = new AuthFeature(context, config.auth());
     this.rateLimiter = new RateLimiter(config.quotas(), memory.rejections());
     LeaseFeature leases = new LeaseFeature(context, peers);
@@ -161,7 +160,7 @@ final class LocalMember {
     features.forEach(feature -> resources.add(feature.name(), feature::close));
     this.tracing = startTracing(resources);
 
-    this.node = openNode(components, directory, timedState, raft);
+    this.node = openNode(components, directory, raft);
     if (config.storage().flushesLog()) {
       node.setMetrics(logFlushTimer());
     }
@@ -171,17 +170,14 @@ final class LocalMember {
   }
 
   private RaftNode<KvResult> openNode(
-      MemberComponents components,
-      DataDirectory directory,
-      SlowApplyLog state,
-      ResourceStack raft) {
+      MemberComponents components, DataDirectory directory, ResourceStack raft) {
     RaftHost host = startHost(directory, openLog(components, directory.log()));
     raft.add("the Raft host", host::close);
     directory.recordLogLocation();
     if (config.consistency().atStart()) {
       InitialDataCheck.run(context, peers);
     }
-    return host.openGroup(GroupId.DEFAULT, state, initialMembership());
+    return host.openGroup(GroupId.DEFAULT, context.state(), initialMembership());
   }
 
   private NodeReplica createReplica() {
@@ -238,7 +234,7 @@ final class LocalMember {
         config.memberRules());
   }
 
-  private MemberMetrics metrics(SlowApplyLog timedState) {
+  private MemberMetrics newMetrics() {
     return new MemberMetrics(
         context,
         config.quotaBytes(),
@@ -247,7 +243,7 @@ final class LocalMember {
         config.metrics().isExtensive(),
         timers,
         new SlowRequestLog(config.slowLimits()),
-        timedState);
+        new SlowApplyLog(config.slowLimits()));
   }
 
   private Optional<CallTracing> startTracing(ResourceStack resources) {

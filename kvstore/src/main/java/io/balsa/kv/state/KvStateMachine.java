@@ -93,6 +93,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
 
   private volatile Supplier<ResultMemory> responseMemory;
+  private volatile ApplyTimer applyTimer = (commands, through, nanos) -> {};
 
   private KvStateMachine(OrderedStore store, StatePublisher publisher, KvStateConfig config) {
     this.store = store;
@@ -175,6 +176,15 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Passes the duration of each further write to the store, in nanoseconds, to a listener, which must not block. */
   public void onStoreWritten(LongConsumer nanos) {
     store.onWritten(nanos);
+  }
+
+  /** Receives the duration of each call in which Raft has applied commands. Called on the apply thread. */
+  public interface ApplyTimer {
+    void onApplied(List<Entry> commands, EntryId through, long nanos);
+  }
+
+  public void setApplyTimer(ApplyTimer timer) {
+    applyTimer = timer;
   }
 
   public ReadView view() {
@@ -342,7 +352,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
+    long start = System.nanoTime();
     applyInBatches(commands, through, results::add);
+    applyTimer.onApplied(commands, through, System.nanoTime() - start);
   }
 
   public List<KvResult> applyAll(List<Entry> commands, EntryId through) {
