@@ -44,11 +44,6 @@ public final class AdminFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "administration";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.bindService());
   }

@@ -49,11 +49,6 @@ public final class AuthFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "authentication";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.bindService());
   }

@@ -14,11 +14,6 @@ public final class KeyFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "keys";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.definition());
   }

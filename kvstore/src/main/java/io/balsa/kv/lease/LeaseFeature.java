@@ -55,11 +55,6 @@ public final class LeaseFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "leases";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.bindService());
   }

@@ -27,11 +27,6 @@ public final class LockFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "locks";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(locks.bindService(), elections.bindService());
   }

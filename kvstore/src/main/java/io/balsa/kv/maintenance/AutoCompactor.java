@@ -37,11 +37,6 @@ public final class AutoCompactor implements Feature {
   }
 
   @Override
-  public String name() {
-    return "automatic compaction";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of();
   }

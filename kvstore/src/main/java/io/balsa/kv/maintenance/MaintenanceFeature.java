@@ -41,11 +41,6 @@ public final class MaintenanceFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "maintenance";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(
         service.bindService(),

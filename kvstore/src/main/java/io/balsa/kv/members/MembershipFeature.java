@@ -83,11 +83,6 @@ public final class MembershipFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "membership";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.bindService());
   }

@@ -14,7 +14,9 @@ import java.util.concurrent.CompletableFuture;
 public interface Feature extends AutoCloseable {
 
   /** The name in log lines. */
-  String name();
+  default String name() {
+    return getClass().getSimpleName();
+  }
 
   List<ServerServiceDefinition> services();
 

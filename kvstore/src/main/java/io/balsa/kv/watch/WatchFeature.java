@@ -31,11 +31,6 @@ public final class WatchFeature implements Feature {
   }
 
   @Override
-  public String name() {
-    return "watches";
-  }
-
-  @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.definition());
   }

@@ -48,9 +48,6 @@ public final class BboltFormat {
   /** The size of a bucket's root page id and sequence number. */
   public static final int BUCKET_HEADER_BYTES = 16;
 
-  /** The number of elements on a page is always below this limit. */
-  public static final int ELEMENTS_LIMIT = 0xFFFF;
-
   /** The size of a meta page's content, including the checksum. */
   public static final int META_BYTES = 64;
 

@@ -61,19 +61,6 @@ public final class KeyLayout {
     return key(WHOLE_STORE, Kind.FORMAT, 0);
   }
 
-  /** Returns the group id of a key; negative for the format row. */
-  public static long groupOf(byte[] key) {
-    if (key.length != KEY_BYTES) {
-      throw new IllegalArgumentException(describe(key));
-    }
-    return ByteBuffer.wrap(key).getLong();
-  }
-
-  /** Returns a key that sorts after all rows of the group and before all rows of the next group. */
-  public static byte[] behind(GroupId group) {
-    return ByteBuffer.allocate(KEY_BYTES).putLong(group.value()).put((byte) 0x7f).array();
-  }
-
   /** Returns whether a key has the given group and kind. */
   public static boolean belongs(byte[] key, GroupId group, Kind kind) {
     return key.length == KEY_BYTES
