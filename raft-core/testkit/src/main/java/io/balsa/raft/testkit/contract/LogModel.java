@@ -1,17 +1,14 @@
 package io.balsa.raft.testkit.contract;
 
 import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.testkit.invariant.LogImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -53,20 +50,17 @@ public final class LogModel {
    * method.
    */
   public RestoredState expected() {
-    SnapshotMeta base = base();
-    List<EntryId> termStarts = new ArrayList<>();
-    List<MembershipEntry> memberships = new ArrayList<>();
-    long term = -1;
-    for (Entry entry : entries.tailMap(base.index(), false).values()) {
-      if (entry.term() != term) {
-        term = entry.term();
-        termStarts.add(entry.id());
-      }
-      if (entry.kind() == Entry.Kind.MEMBERSHIP) {
-        memberships.add(new MembershipEntry(entry.id(), Membership.decode(entry.payload())));
-      }
-    }
-    return new RestoredState(incarnation, hardState, base, termStarts, lastIndex(), memberships);
+    return image().restored(incarnation);
+  }
+
+  private LogImage image() {
+    LogImage image = new LogImage(base());
+    image.writeHardState(hardState);
+    entries
+        .tailMap(base().index(), false)
+        .values()
+        .forEach(entry -> image.replaceFrom(List.of(entry)));
+    return image;
   }
 
   /**
@@ -129,15 +123,7 @@ public final class LogModel {
     if (index == base().index()) {
       return base();
     }
-    Optional<Entry> newest =
-        entries.subMap(base().index(), false, index, true).descendingMap().values().stream()
-            .filter(entry -> entry.kind() == Entry.Kind.MEMBERSHIP)
-            .findFirst();
-    MembershipEntry membership =
-        newest
-            .map(e -> new MembershipEntry(e.id(), Membership.decode(e.payload())))
-            .orElse(base().membership());
-    return new SnapshotMeta(entry(index).id(), membership);
+    return new SnapshotMeta(entry(index).id(), image().membershipAt(index));
   }
 
   private Entry entry(long index) {
