@@ -21,11 +21,6 @@ public sealed interface KvResult {
     public Ok {
       Objects.requireNonNull(response, "response");
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onOk(this);
-    }
   }
 
   /** A rejected command. It had no effect. */
@@ -33,28 +28,8 @@ public sealed interface KvResult {
     public Failed {
       Objects.requireNonNull(error, "error");
     }
-
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onFailed(this);
-    }
   }
 
   /** A command that took effect, but whose response doesn't fit into this member's memory. */
-  record ResponseDropped() implements KvResult {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onResponseDropped();
-    }
-  }
-
-  <T> T accept(Visitor<T> visitor);
-
-  interface Visitor<T> {
-    T onOk(Ok ok);
-
-    T onFailed(Failed failed);
-
-    T onResponseDropped();
-  }
+  record ResponseDropped() implements KvResult {}
 }

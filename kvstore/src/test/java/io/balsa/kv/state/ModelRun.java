@@ -103,23 +103,10 @@ final class ModelRun implements ApplyListener {
   }
 
   static Object plain(KvResult result) {
-    return result.accept(
-        new KvResult.Visitor<Object>() {
-          @Override
-          public Object onOk(KvResult.Ok ok) {
-            return ok.response();
-          }
-
-          @Override
-          public Object onFailed(KvResult.Failed failed) {
-            return failed.error();
-          }
-
-          @Override
-          public Object onResponseDropped() {
-            throw new AssertionError("the responses of this test are small");
-          }
-        });
+    assertThat(result)
+        .as("the responses of this test are small")
+        .isNotInstanceOf(KvResult.ResponseDropped.class);
+    return result instanceof KvResult.Ok ok ? ok.response() : ((KvResult.Failed) result).error();
   }
 
   void compareReads() {

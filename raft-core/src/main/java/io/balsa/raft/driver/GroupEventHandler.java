@@ -496,7 +496,13 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   @Override
   public void send(Send send, OutboundBatch outbox) {
-    send.accept(new Sending(outbox));
+    if (send instanceof Send.Deliver deliver) {
+      outbox.add(send.to(), context.group(), deliver.message());
+    } else if (send instanceof Send.Append append) {
+      appends.send(append, outbox);
+    } else {
+      snapshotSender.start((Send.SendSnapshot) send);
+    }
   }
 
   @Override
@@ -536,31 +542,5 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     context.reads().stop(reason);
     transfers.stop(reason);
     publishedStatus.stop(reason);
-  }
-
-  private final class Sending implements Send.Visitor<Boolean> {
-    private final OutboundBatch outbox;
-
-    Sending(OutboundBatch outbox) {
-      this.outbox = outbox;
-    }
-
-    @Override
-    public Boolean onDeliver(Send.Deliver send) {
-      outbox.add(send.to(), context.group(), send.message());
-      return true;
-    }
-
-    @Override
-    public Boolean onAppend(Send.Append send) {
-      appends.send(send, outbox);
-      return true;
-    }
-
-    @Override
-    public Boolean onSendSnapshot(Send.SendSnapshot send) {
-      snapshotSender.start(send);
-      return true;
-    }
   }
 }

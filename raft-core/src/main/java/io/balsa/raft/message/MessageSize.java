@@ -5,23 +5,29 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.Membership;
 
 /** Implements {@link Message#sizeBytes}. Stateless and thread-safe. */
-final class MessageSize implements Message.Visitor<Long> {
+final class MessageSize {
   /** The estimated size of a message without its payload. */
   private static final int OVERHEAD_BYTES = 64;
 
-  private static final MessageSize INSTANCE = new MessageSize();
-  private static final Long SMALL = (long) OVERHEAD_BYTES;
   private static final int COMMAND_OVERHEAD_BYTES = 16;
   private static final int MEMBER_BYTES = 32;
 
   private MessageSize() {}
 
   static long of(Message message) {
-    return message.accept(INSTANCE);
+    if (message instanceof Message.AppendRequest request) {
+      return ofAppend(request);
+    }
+    if (message instanceof Message.ProposeRequest request) {
+      return ofProposal(request);
+    }
+    if (message instanceof Message.InstallSnapshotRequest request) {
+      return ofChunk(request);
+    }
+    return OVERHEAD_BYTES; // no other message has a payload
   }
 
-  @Override
-  public Long onAppendRequest(Message.AppendRequest request) {
+  private static long ofAppend(Message.AppendRequest request) {
     long bytes = OVERHEAD_BYTES;
     for (Entry entry : request.entries()) {
       bytes += entry.sizeBytes();
@@ -29,8 +35,7 @@ final class MessageSize implements Message.Visitor<Long> {
     return bytes;
   }
 
-  @Override
-  public Long onProposeRequest(Message.ProposeRequest request) {
+  private static long ofProposal(Message.ProposeRequest request) {
     long bytes = OVERHEAD_BYTES;
     for (Bytes command : request.commands()) {
       bytes += (long) command.size() + COMMAND_OVERHEAD_BYTES;
@@ -38,8 +43,7 @@ final class MessageSize implements Message.Visitor<Long> {
     return bytes;
   }
 
-  @Override
-  public Long onInstallSnapshotRequest(Message.InstallSnapshotRequest request) {
+  private static long ofChunk(Message.InstallSnapshotRequest request) {
     Membership membership = request.meta().membership().membership();
     int members =
         membership.voters().size()
@@ -54,80 +58,5 @@ final class MessageSize implements Message.Visitor<Long> {
         + request.chunk().size()
         + (long) members * MEMBER_BYTES
         + endpointBytes;
-  }
-
-  @Override
-  public Long onPreVoteRequest(Message.PreVoteRequest request) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onPreVoteResponse(Message.PreVoteResponse response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onVoteRequest(Message.VoteRequest request) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onVoteResponse(Message.VoteResponse response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onAppendAccepted(Message.AppendAccepted response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onAppendRejected(Message.AppendRejected response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onHeartbeatRequest(Message.HeartbeatRequest request) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onHeartbeatResponse(Message.HeartbeatResponse response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onTimeoutNow(Message.TimeoutNow request) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onProposeAccepted(Message.ProposeAccepted response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onProposeRejected(Message.ProposeRejected response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onReadIndexRequest(Message.ReadIndexRequest request) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onReadIndexResponse(Message.ReadIndexResponse response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onInstallSnapshotResponse(Message.InstallSnapshotResponse response) {
-    return SMALL;
-  }
-
-  @Override
-  public Long onHostHeartbeat(Message.HostHeartbeat heartbeat) {
-    return SMALL;
   }
 }

@@ -39,7 +39,22 @@ public final class ProtocolPrinter {
 
   /** Formats a message and its receiver, for example {@code n2 Append t2 prev=11@t2 last=12@t2 commit=11}. */
   public static String send(Send send) {
-    return send.accept(SendText.INSTANCE);
+    if (send instanceof Send.Deliver deliver) {
+      return send.to() + " " + message(deliver.message());
+    }
+    if (send instanceof Send.Append append) {
+      return send.to()
+          + " Append t"
+          + append.term()
+          + " prev="
+          + append.prev()
+          + " last="
+          + append.last()
+          + " commit="
+          + append.leaderCommit();
+    }
+    Send.SendSnapshot snapshot = (Send.SendSnapshot) send;
+    return send.to() + " Snapshot t" + snapshot.term() + " atLeast=" + snapshot.atLeast();
   }
 
   /** Formats a batch, for example {@code #4 t2 vote=n1 12@t2 "x=1"}. */
@@ -311,33 +326,6 @@ public final class ProtocolPrinter {
     @Override
     public String onPeerSilent(Input.PeerSilent input) {
       return "silent " + input.peer();
-    }
-  }
-
-  private static final class SendText implements Send.Visitor<String> {
-    static final SendText INSTANCE = new SendText();
-
-    @Override
-    public String onDeliver(Send.Deliver send) {
-      return send.to() + " " + message(send.message());
-    }
-
-    @Override
-    public String onAppend(Send.Append send) {
-      return send.to()
-          + " Append t"
-          + send.term()
-          + " prev="
-          + send.prev()
-          + " last="
-          + send.last()
-          + " commit="
-          + send.leaderCommit();
-    }
-
-    @Override
-    public String onSendSnapshot(Send.SendSnapshot send) {
-      return send.to() + " Snapshot t" + send.term() + " atLeast=" + send.atLeast();
     }
   }
 

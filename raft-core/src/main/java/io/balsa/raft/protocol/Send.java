@@ -8,15 +8,8 @@ import io.balsa.raft.model.NodeId;
 public sealed interface Send {
   NodeId to();
 
-  <T> T accept(Visitor<T> visitor);
-
   /** Sends the message unchanged. */
-  record Deliver(NodeId to, Message message) implements Send {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onDeliver(this);
-    }
-  }
+  record Deliver(NodeId to, Message message) implements Send {}
 
   /**
    * Sends the entries after {@code prev} through {@code last}, if any. The driver reads them from the log and sends
@@ -27,12 +20,7 @@ public sealed interface Send {
    */
   record Append(
       NodeId to, long term, EntryId prev, EntryId last, long leaderCommit, boolean toWitness)
-      implements Send {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onAppend(this);
-    }
-  }
+      implements Send {}
 
   /**
    * Sends a snapshot that covers at least all entries through {@code atLeast}, because the peer needs compacted
@@ -40,19 +28,5 @@ public sealed interface Send {
    *
    * @param toWitness whether the driver sends only the snapshot's metadata
    */
-  record SendSnapshot(NodeId to, long term, long atLeast, boolean toWitness) implements Send {
-    @Override
-    public <T> T accept(Visitor<T> visitor) {
-      return visitor.onSendSnapshot(this);
-    }
-  }
-
-  /** Declares one method per type of outgoing message. */
-  interface Visitor<T> {
-    T onDeliver(Deliver send);
-
-    T onAppend(Append send);
-
-    T onSendSnapshot(SendSnapshot send);
-  }
+  record SendSnapshot(NodeId to, long term, long atLeast, boolean toWitness) implements Send {}
 }

@@ -292,26 +292,13 @@ final class ScenarioNode implements NodeView {
   }
 
   private void send(Send send) {
-    send.accept(
-        new Send.Visitor<Optional<Void>>() {
-          @Override
-          public Optional<Void> onDeliver(Send.Deliver deliver) {
-            cluster.send(ScenarioNode.this, deliver.to(), deliver.message());
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<Void> onAppend(Send.Append append) {
-            sendEntries(append);
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<Void> onSendSnapshot(Send.SendSnapshot sendSnapshot) {
-            sendSnapshot(sendSnapshot);
-            return Optional.empty();
-          }
-        });
+    if (send instanceof Send.Deliver deliver) {
+      cluster.send(this, deliver.to(), deliver.message());
+    } else if (send instanceof Send.Append append) {
+      sendEntries(append);
+    } else {
+      sendSnapshot((Send.SendSnapshot) send);
+    }
   }
 
   private void sendEntries(Send.Append append) {

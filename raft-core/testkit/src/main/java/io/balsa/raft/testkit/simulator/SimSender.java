@@ -10,7 +10,6 @@ import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
@@ -97,27 +96,14 @@ final class SimSender {
   }
 
   private void dispatch(Send send) {
-    send.accept(
-        new Send.Visitor<Optional<Void>>() {
-          @Override
-          public Optional<Void> onDeliver(Send.Deliver deliver) {
-            peers.send(node.id(), deliver.to(), deliver.message());
-            passSentMessage(deliver.message());
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<Void> onAppend(Send.Append append) {
-            sendAppend(append);
-            return Optional.empty();
-          }
-
-          @Override
-          public Optional<Void> onSendSnapshot(Send.SendSnapshot sendSnapshot) {
-            peers.sendSnapshot(node.id(), sendSnapshot);
-            return Optional.empty();
-          }
-        });
+    if (send instanceof Send.Deliver deliver) {
+      peers.send(node.id(), deliver.to(), deliver.message());
+      passSentMessage(deliver.message());
+    } else if (send instanceof Send.Append append) {
+      sendAppend(append);
+    } else {
+      peers.sendSnapshot(node.id(), (Send.SendSnapshot) send);
+    }
   }
 
   private void passSentMessage(Message message) {
