@@ -39,7 +39,11 @@ final class OfflineMemberLog implements AutoCloseable {
     Path log = dir.equals(member) ? DataDirectory.findLog(dir) : dir;
     if (!FileLogAudit.isLog(log)) {
       throw new CtlException(
-          dir + " is neither the data directory of a member nor a log directory");
+          member != null
+              ? "the log of this member is missing in "
+                  + log
+                  + ". At its next start, the member tries to replace itself"
+              : dir + " is neither the data directory of a member nor a log directory");
     }
     return member != null
         ? new OfflineMemberLog(log, Optional.of(member.resolve("state")), Optional.of(lock(member)))

@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.members.PeerPort;
 import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
@@ -156,6 +157,8 @@ final class SelfRepairTest {
   @Test
   void missingLogIsRepairedFromPeers() throws Exception {
     FileTree.delete(data("log"));
+    Ctl.expectFailure(
+        "the log of this member is missing", "log", "verify", cluster.dataDir(DAMAGED).toString());
     cluster.restart(DAMAGED);
     assertRepaired();
   }
