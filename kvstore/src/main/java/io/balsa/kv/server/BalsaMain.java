@@ -103,10 +103,11 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
-    KvServer server = KvServer.start(config, components);
+    KvServer server = KvServer.open(config, components);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));
+    server.publish(); // A member that has reported its readiness must handle SIGTERM.
     var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
     try {
       server.stopped().join();

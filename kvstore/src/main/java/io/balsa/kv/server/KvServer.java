@@ -73,6 +73,13 @@ public final class KvServer implements AutoCloseable {
 
   /** Like {@link #start(ServerConfig)}, but with the given components. */
   public static KvServer start(ServerConfig config, MemberComponents components) {
+    KvServer server = open(config, components);
+    server.publish();
+    return server;
+  }
+
+  /** Returns a member that refuses clients until {@link #publish} is called. */
+  static KvServer open(ServerConfig config, MemberComponents components) {
     SelfRepair repair = new SelfRepair(config, Clock.systemUTC());
     repair.resume();
     try {
@@ -159,7 +166,6 @@ public final class KvServer implements AutoCloseable {
         self.member(),
         Long.toHexString(self.clusterId()),
         clientAddresses);
-    publish();
   }
 
   /**
@@ -228,7 +234,7 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
-  private void publish() {
+  void publish() {
     Member published =
         Member.newBuilder()
             .setID(self.member().value())
