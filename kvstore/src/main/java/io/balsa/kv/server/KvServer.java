@@ -235,6 +235,9 @@ public final class KvServer implements AutoCloseable {
 
   /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
   void publish() {
+    if (config.servesAfterReplay()) {
+      member.serveAfterReplay();
+    }
     Member published =
         Member.newBuilder()
             .setID(self.member().value())

@@ -48,6 +48,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.watch.WatchFeature;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
@@ -366,6 +367,11 @@ final class LocalMember {
         .flatMap(feature -> feature.services().stream())
         .map(service -> ServerInterceptors.interceptForward(service, interceptors))
         .toList();
+  }
+
+  /** A local query waits until the state is as new as any that this member has shown. */
+  void serveAfterReplay() {
+    var unused = node.query(ReadMode.LOCAL, () -> true).thenRun(gate::open);
   }
 
   void onReady() {

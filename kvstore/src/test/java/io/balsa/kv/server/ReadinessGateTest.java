@@ -153,6 +153,24 @@ final class ReadinessGateTest {
     assertThat(read.get().getDescription()).isEqualTo(KvError.USER_EMPTY.text());
   }
 
+  @Test
+  void memberServesItsReplayedStateWithoutLeaderOnRequest(@TempDir Path other) throws Exception {
+    try (TestCluster idle = TestCluster.start(other, 3)) {
+      int follower = (idle.leader() + 1) % 3;
+      try (MemberClient client = new MemberClient(idle, follower)) {
+        client.put("k", "v");
+      }
+      for (int i = 0; i < 3; i++) {
+        idle.stop((follower + i) % 3);
+      }
+      try (KvServer alone = KvServer.start(idle.config(follower, "--balsa-serve-after-replay"))) {
+        idle.await(() -> call(alone.channel(), KVGrpc.getRangeMethod(), LOCAL_READ).join().isOk());
+        assertThat(KVGrpc.newBlockingStub(alone.channel()).range(LOCAL_READ).getCount())
+            .isEqualTo(1);
+      }
+    }
+  }
+
   private static Stream<MethodDescriptor<?, ?>> allMethods() {
     return Stream.of(
             KVGrpc.getServiceDescriptor(),

@@ -42,6 +42,7 @@ import java.util.stream.Stream;
  * @param quotaBytes store size at which writes are rejected; negative for no limit
  * @param manualDisarm whether only an operator disarms the NOSPACE alarm
  * @param selfRepair whether a member with damaged data replaces itself
+ * @param servesAfterReplay whether a restarted member serves clients before it has reached a leader
  * @param discovery finds the initial members at the first start; {@code initialCluster} then contains only this member
  * @param reusePort whether other processes may listen on the same ports (SO_REUSEPORT)
  */
@@ -63,6 +64,7 @@ public record ServerConfig(
     long quotaBytes,
     boolean manualDisarm,
     boolean selfRepair,
+    boolean servesAfterReplay,
     boolean strictReconfigCheck,
     int maxLearners,
     Duration watchProgressInterval,
@@ -152,6 +154,7 @@ public record ServerConfig(
         quota(flags),
         flags.isOn("balsa-manual-nospace-disarm"),
         flags.isOn("balsa-self-repair"),
+        flags.isOn("balsa-serve-after-replay"),
         flags.isOn("strict-reconfig-check"),
         (int) number(flags, "max-learners", 1, LEARNERS_MAX),
         watchProgressInterval(flags),
