@@ -64,7 +64,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             passed ->
                 MemberListResponse.newBuilder()
                     .setHeader(header())
-                    .addAllMembers(members())
+                    .addAllMembers(members.members())
                     .build()));
   }
 
@@ -81,14 +81,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .addAllPeerURLs(urls)
             .setIsLearner(request.getIsLearner())
             .build();
-    changer.rules().checkQuorumForAdding(added.getIsLearner());
+    changer.rules(context.replica().status()).checkQuorumForAdding(added.getIsLearner());
     return change(rules -> rules.add(added))
         .thenApply(
             done ->
                 MemberAddResponse.newBuilder()
                     .setHeader(header())
                     .setMember(added)
-                    .addAllMembers(members())
+                    .addAllMembers(members.members())
                     .build());
   }
 
@@ -109,13 +109,13 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private CompletableFuture<MemberRemoveResponse> remove(MemberId id) {
-    changer.rules().checkQuorumForRemoving(id);
+    changer.rules(context.replica().status()).checkQuorumForRemoving(id);
     return change(rules -> rules.remove(id))
         .thenApply(
             done ->
                 MemberRemoveResponse.newBuilder()
                     .setHeader(header())
-                    .addAllMembers(members())
+                    .addAllMembers(members.members())
                     .build());
   }
 
@@ -136,7 +136,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             done ->
                 MemberUpdateResponse.newBuilder()
                     .setHeader(header())
-                    .addAllMembers(members())
+                    .addAllMembers(members.members())
                     .build());
   }
 
@@ -150,7 +150,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                 done ->
                     MemberPromoteResponse.newBuilder()
                         .setHeader(header())
-                        .addAllMembers(members())
+                        .addAllMembers(members.members())
                         .build()));
   }
 
@@ -175,9 +175,5 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   private ResponseHeader.Builder header() {
     return context.router().header(0);
-  }
-
-  private List<Member> members() {
-    return members.members();
   }
 }

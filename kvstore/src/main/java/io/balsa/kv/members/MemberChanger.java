@@ -39,11 +39,6 @@ final class MemberChanger {
                 : transport.connectionAge(id.toNodeId());
   }
 
-  /** Returns the rules for the newest list in this member's log, which may be outdated. */
-  MemberRules rules() {
-    return rules(context.replica().status());
-  }
-
   boolean isConnected(MemberId id) {
     return ages.apply(id).isPresent();
   }
@@ -100,7 +95,8 @@ final class MemberChanger {
         .thenCompose(paused -> attempt(plan, deadline));
   }
 
-  private MemberRules rules(NodeStatus status) {
+  /** Returns the rules for the newest list in the log, which may be outdated without a read barrier. */
+  MemberRules rules(NodeStatus status) {
     return new MemberRules(
         new MemberList(status.membership()), status.membershipId(), settings, ages);
   }

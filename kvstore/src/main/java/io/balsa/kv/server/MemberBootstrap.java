@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,13 +29,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Determines the identity of a member that has no data yet and either bootstraps a cluster or joins an existing one.
  * Compares the flags with the member lists of the other members, and uses the same rules and error texts as etcd.
- * Blocks for ten seconds at most, or until discovery has found all initial members.
+ * Blocks for about a minute at most, or until discovery has found all initial members.
  */
 final class MemberBootstrap {
   private static final Logger log = LoggerFactory.getLogger(MemberBootstrap.class);
 
   /** As in etcd. On a busy machine, the first connection of a new process alone can take seconds. */
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(10);
+
+  /** How many election timeouts a new member waits for its cluster, which may start later after a power failure. */
+  private static final int JOIN_ELECTIONS = 60;
 
   /** The timeout for queries to the members of a new cluster; short, because most of them aren't running yet. */
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
@@ -91,10 +95,13 @@ final class MemberBootstrap {
   }
 
   private MemberIdentity join() {
-    List<MembersResponse> answers =
-        queryOthers(true, JOIN_TIMEOUT).stream()
-            .filter(answer -> answer.getMembersCount() > 0)
-            .toList();
+    long deadline = System.nanoTime() + JOIN_ELECTIONS * config.raft().electionTimeoutNanos();
+    List<MembersResponse> answers = queryOthers(true, JOIN_TIMEOUT);
+    while (answers.isEmpty() && System.nanoTime() - deadline < 0) {
+      log.info("waiting for a majority of the members at {}", others());
+      LockSupport.parkNanos(2 * config.raft().electionTimeoutNanos());
+      answers = queryOthers(true, JOIN_TIMEOUT);
+    }
     if (answers.isEmpty()) {
       throw new StartupException(
           "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs "

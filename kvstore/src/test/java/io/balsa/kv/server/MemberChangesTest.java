@@ -18,6 +18,8 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.NodeStatus;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -316,6 +318,24 @@ final class MemberChangesTest {
   }
 
   @Test
+  void newMemberWaitsForItsClusterToStart() throws Exception {
+    start(1);
+    int added = cluster.reserveMember();
+    var unused = client(0).memberAdd(cluster.peerUrl(added), false);
+    cluster.stop(0);
+    CompletableFuture<Void> joining;
+    try (ServerSocket failing =
+        new ServerSocket(cluster.peerPort(0), 1, InetAddress.getLoopbackAddress())) {
+      joining =
+          CompletableFuture.runAsync(() -> cluster.join(added), task -> new Thread(task).start());
+      failing.accept().close();
+    }
+    cluster.restart(0);
+    joining.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    cluster.awaitReady(added);
+  }
+
+  @Test
   void memberWithTheOnlyCopyIsNotRemoved() throws Exception {
     start(1);
     long unused = client(0).put("k", "v");
@@ -431,7 +451,15 @@ final class MemberChangesTest {
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("member " + new MemberId(founder) + " has already been bootstrapped");
     cluster.stop(0);
-    startRefused(unexpected, "cannot fetch cluster info from peer urls");
+    assertThatThrownBy(
+            () ->
+                cluster.join(
+                    unexpected,
+                    "--data-dir=" + dir.resolve("refused"),
+                    "--heartbeat-interval=10",
+                    "--election-timeout=50"))
+        .hasMessageContaining("cannot fetch cluster info from peer urls");
+    assertThat(dir.resolve("refused")).doesNotExist();
   }
 
   private void startRefused(int member, String message) {
