@@ -97,7 +97,7 @@ final class MemberBootstrap {
   private MemberIdentity join() {
     long deadline = System.nanoTime() + JOIN_ELECTIONS * config.raft().electionTimeoutNanos();
     List<MembersResponse> answers = queryOthers(true, JOIN_TIMEOUT);
-    while (answers.isEmpty() && System.nanoTime() - deadline < 0) {
+    while (answers.isEmpty() && !others().isEmpty() && System.nanoTime() - deadline < 0) {
       log.info("waiting for a majority of the members at {}", others());
       LockSupport.parkNanos(2 * config.raft().electionTimeoutNanos());
       answers = queryOthers(true, JOIN_TIMEOUT);

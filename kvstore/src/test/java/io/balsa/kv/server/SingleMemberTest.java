@@ -92,14 +92,7 @@ final class SingleMemberTest {
     cluster.restart(0, "--initial-cluster-state=existing");
     cluster.stop(0);
     String elsewhere = "--data-dir=" + dir.resolve("empty");
-    assertThatThrownBy(
-            () ->
-                cluster.restart(
-                    0,
-                    "--heartbeat-interval=10",
-                    "--election-timeout=50",
-                    "--initial-cluster-state=existing",
-                    elsewhere))
+    assertThatThrownBy(() -> cluster.restart(0, "--initial-cluster-state=existing", elsewhere))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot fetch cluster info from peer urls");
     assertThat(dir.resolve("empty")).doesNotExist();
