@@ -6,6 +6,7 @@ import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.chaos.fault.Fault.Injector;
 import io.balsa.examples.process.Await;
 import io.balsa.examples.process.MemberSpec;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -60,7 +61,8 @@ final class ProcessFaults {
         () -> {
           for (MemberSpec member : order) {
             world.cluster().launch(member);
-            if (random.nextInt(3) > 0) {
+            // A new member opens no port before it has reached the others.
+            if (random.nextInt(3) > 0 && Files.exists(member.dataDir().resolve("identity"))) {
               world.awaitPort(member);
               world.pause(FaultContext.between(random, 0, 3_000));
             }
