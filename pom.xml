@@ -37,12 +37,8 @@
     (docs/decisions/0023-published-artifacts.md).
   -->
   <modules>
-    <module>raft-core/bom</module>
     <module>raft-core</module>
-    <module>raft-core/testkit</module>
-    <module>raft-core/recipes</module>
     <module>raft-transport-netty</module>
-    <module>raft-transport-netty/spring-boot</module>
     <module>storage-rocksdb</module>
     <module>kvstore</module>
     <module>examples</module>
@@ -60,7 +56,7 @@
     <!-- Packages that Java can't hide, because their modules have no descriptor. They are left out of the Javadoc. -->
     <internal.packages>io.balsa.raft.driver:io.balsa.raft.failpoint:io.balsa.raft.file.disk:io.balsa.raft.file.log:io.balsa.raft.invariant:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.storage.rocksdb.layout:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
     <!-- The Javadoc of balsa-raft, to which the other modules' Javadoc links. -->
-    <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/target/reports/apidocs</raft.javadoc>
+    <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/core/target/reports/apidocs</raft.javadoc>
     <!-- The last release, with which japicmp compares the public API. Skipped before the first release. -->
     <api.baseline>0.1.0</api.baseline>
     <japicmp.skip>true</japicmp.skip>
@@ -150,7 +146,28 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
-        <artifactId>balsa-kv</artifactId>
+        <artifactId>balsa-kv-api</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-engine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-engine</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-tests</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
@@ -801,6 +818,10 @@
               <excludeArtifacts>
                 <excludeArtifact>balsa</excludeArtifact>
                 <excludeArtifact>balsa-api-site</excludeArtifact>
+                <excludeArtifact>raft-core</excludeArtifact>
+                <excludeArtifact>kvstore</excludeArtifact>
+                <excludeArtifact>balsa-kv-packaging</excludeArtifact>
+                <excludeArtifact>balsa-kv-tests</excludeArtifact>
                 <excludeArtifact>examples</excludeArtifact>
                 <excludeArtifact>examples-quickstart</excludeArtifact>
                 <excludeArtifact>examples-benchmarks</excludeArtifact>

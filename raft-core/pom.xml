@@ -9,57 +9,17 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
 
-  <artifactId>balsa-raft</artifactId>
-  <name>Balsa: Raft library</name>
-  <description>The Raft protocol as a deterministic state machine, its driver, its SPIs, and memory and file implementations.</description>
+  <artifactId>raft-core</artifactId>
+  <packaging>pom</packaging>
+  <name>Balsa: library</name>
+  <description>The modules of the Raft library.</description>
 
-  <properties>
-    <publishing.skip>false</publishing.skip>
-    <raft.javadoc />
-  </properties>
-
-  <dependencies>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-api</artifactId>
-    </dependency>
-  </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <forkCount>2</forkCount>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>slf4j-api-only</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <message>The only runtime dependency of balsa-raft is slf4j-api</message>
-                  <excludes>
-                    <exclude>*:*:*:*:compile</exclude>
-                    <exclude>*:*:*:*:runtime</exclude>
-                  </excludes>
-                  <includes>
-                    <include>org.slf4j:slf4j-api</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <!-- Dependencies point one way: core ◄ testkit, recipes ◄ spring-boot. -->
+  <modules>
+    <module>bom</module>
+    <module>core</module>
+    <module>testkit</module>
+    <module>recipes</module>
+    <module>spring-boot</module>
+  </modules>
 </project>

@@ -68,7 +68,7 @@
               <outputDirectory>${project.build.directory}/sources</outputDirectory>
               <resources>
                 <resource>
-                  <directory>../../raft-core/src/main/java</directory>
+                  <directory>../../raft-core/core/src/main/java</directory>
                   <excludes>
                     <exclude>module-info.java</exclude>
                     <exclude>io/balsa/raft/driver/</exclude>
@@ -110,7 +110,7 @@
                   </excludes>
                 </resource>
                 <resource>
-                  <directory>../../kvstore/src/main/java</directory>
+                  <directory>../../kvstore/server/src/main/java</directory>
                   <includes>
                     <include>io/balsa/kv/embedded/</include>
                   </includes>

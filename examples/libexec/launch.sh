@@ -99,7 +99,7 @@ build() {
   printf 'Building Balsa. This is necessary only after a change of the source code.\n' >&2
   # Maven finds a java on the PATH itself.
   [ "$java" = "$(command -v java || true)" ] || export JAVA_HOME="$(dirname "$(dirname "$java")")"
-  show_progress "$mvn" -B -f "$root/pom.xml" -pl "examples/$module" -am package "$skip_tests" \
+  show_progress "$mvn" -B -f "$root/pom.xml" -pl "kvstore/packaging,examples/$module" -am package "$skip_tests" \
     -P '!error-prone' -Dspotless.check.skip=true -Denforcer.skip=true -Dexec.skip="$skip_archive" ||
     die "the build failed"
   touch "$dist/.built"

@@ -33,7 +33,7 @@
     <!-- For the generated stubs of the etcd v3 API, and for the server and balsactl, which the launchers run. -->
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-kv</artifactId>
+      <artifactId>balsa-kv-cli</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

@@ -42,7 +42,12 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-kv</artifactId>
+      <artifactId>balsa-kv-engine</artifactId>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-tests</artifactId>
       <type>test-jar</type>
     </dependency>
     <dependency>

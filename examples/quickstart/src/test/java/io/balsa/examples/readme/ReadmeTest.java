@@ -111,11 +111,11 @@ class ReadmeTest {
   /** The comments of an example are line comments in Javadoc, because a comment can't contain another one. */
   @ParameterizedTest
   @CsvSource({
-    "raft-core/src/main/java/io/balsa/raft, embedding,"
+    "raft-core/core/src/main/java/io/balsa/raft, embedding,"
         + " main/java/io/balsa/examples/readme/EmbeddingExample.java",
-    "raft-core/src/main/java/io/balsa/raft/spi, state-machine,"
+    "raft-core/core/src/main/java/io/balsa/raft/spi, state-machine,"
         + " main/java/io/balsa/examples/readme/EmbeddingExample.java",
-    "raft-core/src/main/java/io/balsa/raft/session, session,"
+    "raft-core/core/src/main/java/io/balsa/raft/session, session,"
         + " main/java/io/balsa/examples/readme/SessionExample.java",
     "raft-transport-netty/src/main/java/io/balsa/raft/transport/netty, tls,"
         + " main/java/io/balsa/examples/readme/TlsExample.java",

@@ -2,8 +2,8 @@ package io.balsa.examples.bench.micro;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.process.Trees;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.model.KvError;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;

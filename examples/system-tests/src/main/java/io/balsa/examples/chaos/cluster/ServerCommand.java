@@ -24,7 +24,7 @@ public record ServerCommand(List<String> words) {
   }
 
   /**
-   * Returns a server with a planted bug, such as {@code reply-before-fsync}. Needs the tests jar of balsa-kv. The class path
+   * Returns a server with a planted bug, such as {@code reply-before-fsync}. Needs the tests jars of the store. The class path
    * begins like that of the regular server, so that the server starts as quickly, from the same class archive.
    */
   public static ServerCommand withBug(Installation home, String bug, Path runDir) {
@@ -37,7 +37,7 @@ public record ServerCommand(List<String> words) {
           -XX:SharedArchiveFile="$lib/balsa.jsa" -Xlog:cds=off -Xlog:cds+dynamic=off \
           -Djava.library.path="$lib/native" $JAVA_OPTS -cp "$@"
         """;
-    String classPath = sortedJars(server) + ":" + testsJar(jars);
+    String classPath = sortedJars(server, ".jar") + ":" + sortedJars(jars, "-tests.jar");
     String name = bug.toUpperCase(Locale.ROOT).replace('-', '_');
     return new ServerCommand(
         List.of(
@@ -52,23 +52,13 @@ public record ServerCommand(List<String> words) {
             runDir.resolve("patched").toString()));
   }
 
-  private static String sortedJars(Path dir) {
+  private static String sortedJars(Path dir, String suffix) {
     try (Stream<Path> files = Files.list(dir)) {
       return files
           .map(Path::toString)
-          .filter(file -> file.endsWith(".jar"))
+          .filter(file -> file.endsWith(suffix))
           .sorted()
           .collect(Collectors.joining(":"));
-    } catch (IOException e) {
-      throw new ExampleException("can't read " + dir + ": " + e, e);
-    }
-  }
-
-  private static Path testsJar(Path dir) {
-    try (Stream<Path> jars = Files.list(dir)) {
-      return jars.filter(jar -> jar.getFileName().toString().matches("balsa-kv-.*-tests\\.jar"))
-          .findFirst()
-          .orElseThrow(() -> new ExampleException("no tests jar of balsa-kv in " + dir));
     } catch (IOException e) {
       throw new ExampleException("can't read " + dir + ": " + e, e);
     }

@@ -30,7 +30,7 @@ final class PatchedSources {
         Stream.of(System.getProperty("balsa.home", "."), "..", "../..")
             .flatMap(
                 root ->
-                    Stream.of("raft-core", "raft-core/testkit")
+                    Stream.of("raft-core/core", "raft-core/testkit")
                         .map(module -> Path.of(root, module)))
             .map(module -> module.resolve("src/main/java/io/balsa/raft").resolve(file))
             .filter(Files::exists)

@@ -1,0 +1,135 @@
+package io.balsa.kv.api;
+
+/** The errors of the etcd v3 API. Their texts must match etcd's, because clients compare them. */
+public enum KvError {
+  EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
+  KEY_NOT_FOUND(Code.INVALID_ARGUMENT, "etcdserver: key not found"),
+  VALUE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: value is provided"),
+  LEASE_PROVIDED(Code.INVALID_ARGUMENT, "etcdserver: lease is provided"),
+  TOO_MANY_OPS(Code.INVALID_ARGUMENT, "etcdserver: too many operations in txn request"),
+  DUPLICATE_KEY(Code.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request"),
+  INVALID_SORT_OPTION(Code.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
+  COMPACTED(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
+  FUTURE_REVISION(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
+  NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
+  LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
+  LEASE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
+  // etcd has neither of the next two limits, and therefore no errors for them.
+  PREFIX_QUOTA_EXCEEDED(Code.RESOURCE_EXHAUSTED, "etcdserver: quota of key prefix exceeded"),
+  TOO_MANY_LEASES(Code.RESOURCE_EXHAUSTED, "etcdserver: too many leases"),
+  LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
+  LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),
+  ELECTION_NO_LEADER(Code.UNKNOWN, "election: no leader"),
+  ELECTION_NOT_LEADER(Code.UNKNOWN, "election: not leader"),
+  ELECTION_NO_LEADER_KEY(Code.UNKNOWN, "\"leader\" field must be provided"),
+  MEMBER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
+  PEER_URL_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists"),
+  // etcd declares this error as FAILED_PRECONDITION, but sends UNKNOWN.
+  NOT_ENOUGH_STARTED_MEMBERS(
+      Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
+  MEMBER_BAD_URLS(Code.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"),
+  MEMBER_NOT_FOUND(Code.NOT_FOUND, "etcdserver: member not found"),
+  MEMBER_NOT_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: can only promote a learner member"),
+  LEARNER_NOT_READY(
+      Code.FAILED_PRECONDITION,
+      "etcdserver: can only promote a learner member which is in sync with leader"),
+  TOO_MANY_LEARNERS(Code.FAILED_PRECONDITION, "etcdserver: too many learner members in cluster"),
+  REQUEST_TOO_LARGE(Code.INVALID_ARGUMENT, "etcdserver: request is too large"),
+  TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
+  ROOT_USER_NOT_EXIST(Code.FAILED_PRECONDITION, "etcdserver: root user does not exist"),
+  ROOT_ROLE_NOT_GRANTED(Code.FAILED_PRECONDITION, "etcdserver: root user does not have root role"),
+  USER_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: user name already exists"),
+  USER_EMPTY(Code.INVALID_ARGUMENT, "etcdserver: user name is empty"),
+  USER_NOT_FOUND(Code.FAILED_PRECONDITION, "etcdserver: user name not found"),
+  ROLE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: role name already exists"),
+  ROLE_NOT_FOUND(Code.FAILED_PRECONDITION, "etcdserver: role name not found"),
+  ROLE_EMPTY(Code.INVALID_ARGUMENT, "etcdserver: role name is empty"),
+  AUTH_FAILED(
+      Code.INVALID_ARGUMENT, "etcdserver: authentication failed, invalid user ID or password"),
+  NO_PASSWORD_USER(
+      Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
+  PERMISSION_NOT_GIVEN(Code.INVALID_ARGUMENT, "etcdserver: permission not given"),
+  PERMISSION_DENIED(Code.PERMISSION_DENIED, "etcdserver: permission denied"),
+  ROLE_NOT_GRANTED(Code.FAILED_PRECONDITION, "etcdserver: role is not granted to the user"),
+  PERMISSION_NOT_GRANTED(
+      Code.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
+  AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
+  INVALID_AUTH_TOKEN(Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
+  INVALID_AUTH_MANAGEMENT(Code.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
+  AUTH_OLD_REVISION(Code.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
+  NO_LEADER(Code.UNAVAILABLE, "etcdserver: no leader"),
+  NOT_LEADER(Code.FAILED_PRECONDITION, "etcdserver: not leader"),
+  LEADER_CHANGED(Code.UNAVAILABLE, "etcdserver: leader changed"),
+  SERVER_STOPPED(Code.UNAVAILABLE, "etcdserver: server stopped"),
+  TIMEOUT(Code.UNAVAILABLE, "etcdserver: request timed out"),
+  /** The timeout of a command that no leader accepted, so that it has no effect. */
+  NOT_PROPOSED(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
+  UNHEALTHY_CLUSTER(Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
+  CORRUPT_CLUSTER(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
+  NOT_SUPPORTED_FOR_LEARNER(Code.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
+  BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
+  LEADER_TRANSFER_TIMEOUT(
+      Code.UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
+  WRONG_DOWNGRADE_VERSION_FORMAT(
+      Code.INVALID_ARGUMENT, "etcdserver: wrong downgrade target version format"),
+  INVALID_DOWNGRADE_VERSION(Code.INVALID_ARGUMENT, "etcdserver: invalid downgrade target version"),
+  DOWNGRADE_IN_PROGRESS(
+      Code.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
+  // etcd has no standby clusters. Clients retry the first error, so they may connect before the
+  // promotion.
+  STANDBY(
+      Code.UNAVAILABLE,
+      "balsa: this standby cluster accepts no writes until 'balsactl migrate --finish' promotes it"),
+  NOT_STANDBY(
+      Code.FAILED_PRECONDITION,
+      "balsa: this isn't a standby cluster: it was promoted, or restored without --standby"),
+  UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
+  REQUEST_CANCELED(Code.CANCELLED, "etcdserver: request canceled");
+
+  /** The gRPC status codes in use. Declared here because this package doesn't depend on gRPC. */
+  public enum Code {
+    CANCELLED(1),
+    UNKNOWN(2),
+    INVALID_ARGUMENT(3),
+    DEADLINE_EXCEEDED(4),
+    NOT_FOUND(5),
+    PERMISSION_DENIED(7),
+    RESOURCE_EXHAUSTED(8),
+    FAILED_PRECONDITION(9),
+    OUT_OF_RANGE(11),
+    UNAVAILABLE(14),
+    DATA_LOSS(15),
+    UNAUTHENTICATED(16);
+
+    private final int number;
+
+    Code(int number) {
+      this.number = number;
+    }
+
+    public int number() {
+      return number;
+    }
+  }
+
+  private final Code code;
+  private final String text;
+
+  KvError(Code code, String text) {
+    this.code = code;
+    this.text = text;
+  }
+
+  public Code code() {
+    return code;
+  }
+
+  /** The exact text that clients receive. */
+  public String text() {
+    return text;
+  }
+
+  public KvException exception() {
+    return new KvException(this);
+  }
+}

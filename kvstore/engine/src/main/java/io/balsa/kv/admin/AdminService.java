@@ -1,0 +1,138 @@
+package io.balsa.kv.admin;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.maintenance.LeadershipMover;
+import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.MoveLeaderRequest;
+import io.balsa.kv.proto.MoveLeaderResponse;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.ClusterStatusResponse;
+import io.balsa.kv.proto.admin.KeyHistoryRequest;
+import io.balsa.kv.proto.admin.KeyHistoryResponse;
+import io.balsa.kv.proto.admin.ListKeysRequest;
+import io.balsa.kv.proto.admin.ListKeysResponse;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.rpc.CallerContext;
+import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.GrpcErrors;
+import io.balsa.kv.rpc.ResponseMemory;
+import io.balsa.kv.rpc.UnaryReply;
+import io.balsa.kv.state.ReadView;
+import io.balsa.kv.state.auth.Permissions;
+import io.balsa.raft.model.NodeId;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The Admin service. Handlers don't block. */
+final class AdminService extends AdminGrpc.AdminImplBase {
+  private static final int CHANGES = 20;
+  private static final int CHANGES_MAX = 100;
+
+  private final MemberContext context;
+  private final PeerCalls peers;
+  private final StatusCollector collector;
+
+  AdminService(MemberContext context, PeerCalls peers, StatusCollector collector) {
+    this.context = context;
+    this.peers = peers;
+    this.collector = collector;
+  }
+
+  @Override
+  public void clusterStatus(
+      ClusterStatusRequest request, StreamObserver<ClusterStatusResponse> observer) {
+    UnaryReply.send(
+        observer,
+        collector
+            .status()
+            .thenApply(
+                status ->
+                    status.toBuilder()
+                        .setHeader(header(context.state().events().currentRevision()))
+                        .build()));
+  }
+
+  @Override
+  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
+    Caller caller = CallerContext.caller();
+    NodeId leader = context.replica().leader().orElse(null);
+    if (leader == null) {
+      observer.onError(GrpcErrors.of(KvError.NO_LEADER));
+    } else if (leader.equals(context.self().toNodeId())) {
+      UnaryReply.send(observer, moveLeaderLocally(request, caller));
+    } else {
+      Duration timeout = context.electionTimeout().multipliedBy(2);
+      UnaryReply.send(
+          observer, peers.call(leader, PeerMethod.MOVE_LEADER, request, caller, timeout));
+    }
+  }
+
+  /** Fails unless this member leads and the caller has the root role. */
+  CompletableFuture<MoveLeaderResponse> moveLeaderLocally(
+      MoveLeaderRequest request, @Nullable Caller caller) {
+    return LeadershipMover.to(new MemberId(request.getTargetID()), context, caller);
+  }
+
+  @Override
+  public void listKeys(ListKeysRequest request, StreamObserver<ListKeysResponse> observer) {
+    KeyRange range = KeyFolders.range(request);
+    read(
+        observer,
+        (view, access) -> {
+          access.read(range);
+          return KeyFolders.list(request, view).setHeader(header(view.currentRevision())).build();
+        });
+  }
+
+  @Override
+  public void keyHistory(KeyHistoryRequest request, StreamObserver<KeyHistoryResponse> observer) {
+    int limit = request.getLimit() <= 0 ? CHANGES : (int) Math.min(request.getLimit(), CHANGES_MAX);
+    read(
+        observer,
+        (view, access) -> {
+          access.read(request.getKey(), ByteString.EMPTY);
+          var changes = view.changes(request.getKey(), request.getBefore(), limit + 1);
+          return KeyHistoryResponse.newBuilder()
+              .setHeader(header(view.currentRevision()))
+              .addAllChanges(changes.subList(0, Math.min(limit, changes.size())))
+              .setMore(changes.size() > limit)
+              .setCompactRevision(view.compactedRevision())
+              .build();
+        });
+  }
+
+  /** Reads from a view of this member's state, on a thread for reads. */
+  private <T extends Message> void read(
+      StreamObserver<T> observer, BiFunction<ReadView, Permissions, T> read) {
+    Caller caller = CallerContext.caller();
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    ResponseMemory memory = ResponseMemory.ofCall(context.memory().responses());
+    memory.reply(observer, answer);
+    memory.read(
+        context.reads(),
+        ClientId.ofCaller(),
+        answer,
+        result -> {
+          try (ReadView view = context.state().view()) {
+            T response = read.apply(view, Permissions.of(view.auth(), caller));
+            result.reserve(response.getSerializedSize());
+            return response;
+          }
+        });
+  }
+
+  private ResponseHeader.Builder header(long revision) {
+    return context.router().header(revision);
+  }
+}

@@ -1,0 +1,145 @@
+package io.balsa.kv.auth;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.proto.command.CommandDone;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.TokenIssue;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.state.auth.AuthState;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/** Random tokens. Every member stores the sessions of all tokens in memory. Thread-safe. */
+public final class SimpleTokens implements Tokens {
+  /*
+   *   token   secret "." index            192 random bits, and a log index at or after the token's creation
+   *   log     digest of the secret, user  replicated, so that a client can use the token on every member
+   *   memory  digest -> session           the sessions of all tokens
+   *
+   * A member rejects an unknown token only after it has applied the log up to the token's index. A member that installs
+   * a snapshot never learns of the tokens that were issued before the snapshot, so clients with these tokens must
+   * authenticate again. Neither the log nor a snapshot contains a usable token.
+   *
+   * Each member removes a session if no client has used the session on that member within the TTL.
+   *
+   * A member that restarts after a crash replays the entries that its stored state lacks. As in etcd, the tokens of
+   * these entries are valid again and start with a full TTL, because the log contains no times. After a clean stop,
+   * the member replays no entries, so all clients must authenticate again.
+   */
+  private static final int SECRET_BYTES = 24;
+
+  private final RequestRouter router;
+  private final LongSupplier appliedIndex;
+  private final long ttlNanos;
+  private final LongSupplier nanoClock;
+  private final SecureRandom random = new SecureRandom();
+  private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
+
+  /** Expired sessions aren't removed before this time. */
+  private volatile long sweepAt;
+
+  private static final class Session {
+    final Caller caller;
+    volatile long lastUsed;
+
+    Session(Caller caller, long lastUsed) {
+      this.caller = caller;
+      this.lastUsed = lastUsed;
+    }
+  }
+
+  /**
+   * @param appliedIndex returns the index of the last entry that was reported to all listeners. The state machine's own
+   *     applied index isn't suitable, because it advances before {@link #onIssued} is called
+   */
+  public SimpleTokens(
+      RequestRouter router, LongSupplier appliedIndex, Duration ttl, LongSupplier nanoClock) {
+    this.router = router;
+    this.appliedIndex = appliedIndex;
+    this.ttlNanos = ttl.toNanos();
+    this.nanoClock = nanoClock;
+    this.sweepAt = nanoClock.getAsLong() + ttlNanos;
+  }
+
+  @Override
+  public CompletableFuture<String> issue(Caller caller) {
+    byte[] bytes = new byte[SECRET_BYTES];
+    random.nextBytes(bytes);
+    String secret = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+    TokenIssue issue =
+        TokenIssue.newBuilder()
+            .setDigest(digest(secret))
+            .setUser(caller.getUser())
+            .setAuthRevision(caller.getAuthRevision())
+            .build();
+    return router
+        .propose(KvCommand.newBuilder().setTokenIssue(issue))
+        .thenApply(
+            result -> {
+              CommandDone unused = CommandResults.of(result, CommandDone.class);
+              return secret + "." + appliedIndex.getAsLong();
+            });
+  }
+
+  @Override
+  public void onIssued(TokenIssue issue) {
+    long now = nanoClock.getAsLong();
+    Caller caller =
+        Caller.newBuilder()
+            .setUser(issue.getUser())
+            .setAuthRevision(issue.getAuthRevision())
+            .build();
+    sessions.putIfAbsent(issue.getDigest(), new Session(caller, now));
+    if (now - sweepAt >= 0) {
+      sweepAt = now + ttlNanos;
+      sessions.values().removeIf(session -> now - session.lastUsed > ttlNanos);
+    }
+  }
+
+  @Override
+  public Caller resolve(String token, AuthState auth) {
+    int dot = token.indexOf('.');
+    ByteString digest = digest(dot < 0 ? token : token.substring(0, dot));
+    Session session = sessions.get(digest);
+    long now = nanoClock.getAsLong();
+    if (session == null) {
+      throw KvError.INVALID_AUTH_TOKEN.exception();
+    }
+    if (now - session.lastUsed > ttlNanos || !auth.trusts(session.caller)) {
+      sessions.remove(digest);
+      throw KvError.INVALID_AUTH_TOKEN.exception();
+    }
+    session.lastUsed = now;
+    return session.caller.toBuilder().setAuthRevision(auth.revision()).build();
+  }
+
+  @Override
+  public boolean mayBeUnapplied(String token, AuthState auth) {
+    int dot = token.indexOf('.');
+    try {
+      return dot >= 0 && Long.parseLong(token.substring(dot + 1)) > appliedIndex.getAsLong();
+    } catch (NumberFormatException e) {
+      return false; // Not a simple token.
+    }
+  }
+
+  private static ByteString digest(String secret) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      return ByteString.copyFrom(sha.digest(secret.getBytes(StandardCharsets.UTF_8)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every Java has SHA-256", e);
+    }
+  }
+}

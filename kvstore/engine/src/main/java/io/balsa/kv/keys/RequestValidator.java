@@ -1,0 +1,115 @@
+package io.balsa.kv.keys;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnRequest;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Validates requests before they are proposed, without access to the store. Each method throws a
+ * {@link io.balsa.kv.api.KvException} for the first violation. Immutable.
+ */
+public final class RequestValidator {
+  private final int txnOpsMax;
+
+  public RequestValidator(int txnOpsMax) {
+    this.txnOpsMax = txnOpsMax;
+  }
+
+  public void range(RangeRequest request) {
+    requireKey(request.getKey());
+    require(
+        request.getSortOrder() != RangeRequest.SortOrder.UNRECOGNIZED
+            && request.getSortTarget() != RangeRequest.SortTarget.UNRECOGNIZED,
+        KvError.INVALID_SORT_OPTION);
+  }
+
+  public void put(PutRequest request) {
+    requireKey(request.getKey());
+    require(!request.getIgnoreValue() || request.getValue().isEmpty(), KvError.VALUE_PROVIDED);
+    require(!request.getIgnoreLease() || request.getLease() == 0, KvError.LEASE_PROVIDED);
+  }
+
+  public void deleteRange(DeleteRangeRequest request) {
+    requireKey(request.getKey());
+  }
+
+  /** Validates each operation, then checks that no branch writes a key twice. */
+  public void txn(TxnRequest request) {
+    txn(request, txnOpsMax);
+    TxnWrittenKeys.check(request.getSuccessList());
+    TxnWrittenKeys.check(request.getFailureList());
+  }
+
+  /** A nested transaction may use only what remains of its parent's operation limit, which also bounds the depth. */
+  private void txn(TxnRequest request, int opsMax) {
+    int ops =
+        Math.max(
+            request.getCompareCount(),
+            Math.max(request.getSuccessCount(), request.getFailureCount()));
+    require(ops <= opsMax, KvError.TOO_MANY_OPS);
+    for (Compare compare : request.getCompareList()) {
+      requireKey(compare.getKey());
+    }
+    ops(request.getSuccessList(), opsMax - ops);
+    ops(request.getFailureList(), opsMax - ops);
+  }
+
+  private void ops(List<RequestOp> ops, int nestedOpsMax) {
+    for (RequestOp op : ops) {
+      switch (op.getRequestCase()) {
+        case REQUEST_RANGE -> range(op.getRequestRange());
+        case REQUEST_PUT -> put(op.getRequestPut());
+        case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange());
+        case REQUEST_TXN -> txn(op.getRequestTxn(), nestedOpsMax);
+        case REQUEST_NOT_SET -> throw KvError.KEY_NOT_FOUND.exception();
+      }
+    }
+  }
+
+  /** Whether neither the transaction nor its nested transactions write. They are then executed outside of the log. */
+  public static boolean isReadOnly(TxnRequest request) {
+    return allMatch(
+        request,
+        op -> op.hasRequestRange() || (op.hasRequestTxn() && isReadOnly(op.getRequestTxn())));
+  }
+
+  /**
+   * Whether all operations of a read-only transaction are serializable ranges, so that stale reads are allowed. Nested
+   * transactions may contain compares, which aren't serializable.
+   */
+  static boolean isSerializable(TxnRequest request) {
+    return allMatch(request, op -> op.getRequestRange().getSerializable());
+  }
+
+  /** A loop, because streams would be slower for the few operations of most transactions. */
+  private static boolean allMatch(TxnRequest request, Predicate<RequestOp> condition) {
+    for (int i = 0; i < request.getSuccessCount(); i++) {
+      if (!condition.test(request.getSuccess(i))) {
+        return false;
+      }
+    }
+    for (int i = 0; i < request.getFailureCount(); i++) {
+      if (!condition.test(request.getFailure(i))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static void requireKey(ByteString key) {
+    require(!key.isEmpty(), KvError.EMPTY_KEY);
+  }
+
+  private static void require(boolean condition, KvError error) {
+    if (!condition) {
+      throw error.exception();
+    }
+  }
+}

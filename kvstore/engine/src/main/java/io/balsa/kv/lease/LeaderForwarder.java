@@ -1,0 +1,140 @@
+package io.balsa.kv.lease;
+
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.request.Replica;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.transport.netty.RequestFailedException;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs idempotent calls on the leader: locally if this member leads, otherwise over the peer connection. Retries while
+ * no leader is available, until the request times out. As in etcd, the error is then NO_LEADER if this member knows no
+ * leader. Thread-safe; never blocks.
+ */
+final class LeaderForwarder {
+  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
+
+  private final PeerCalls peers;
+  private final Replica replica;
+  private final LeaseThread thread;
+  private final Duration timeout;
+
+  /** The forwarded calls in flight, with the members that they were sent to. */
+  private final Map<CompletableFuture<?>, NodeId> inFlight = new ConcurrentHashMap<>();
+
+  LeaderForwarder(PeerCalls peers, Replica replica, LeaseThread thread, Duration timeout) {
+    this.peers = peers;
+    this.replica = replica;
+    this.thread = thread;
+    this.timeout = timeout;
+  }
+
+  /** Answers forwarded calls. They aren't forwarded again, because members may disagree about the leader. */
+  <Q extends Message, R extends Message> void serve(
+      PeerMethod<Q, R> method, PeerCalls.Handler<Q, R> local) {
+    peers.serve(
+        method,
+        (request, caller) ->
+            local
+                .handle(request, caller)
+                .exceptionallyCompose(
+                    failure ->
+                        CompletableFuture.failedFuture(
+                            isTransient(failure) ? KvError.LEADER_CHANGED.exception() : failure)));
+  }
+
+  /** @param local runs the call on this member; fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead */
+  <Q extends Message, R extends Message> CompletableFuture<R> call(
+      PeerMethod<Q, R> method, PeerCalls.Handler<Q, R> local, Q request, @Nullable Caller caller) {
+    Attempt<R> attempt =
+        new Attempt<>(
+            () -> local.handle(request, caller),
+            leader -> peers.call(leader, method, request, caller, timeout));
+    attempt.start();
+    return attempt.result;
+  }
+
+  /** Repeats the calls that wait for a former leader, which may be unreachable. Must be called after each leader change. */
+  void onLeaderChange() {
+    inFlight.forEach(this::abandonIfDeposed);
+  }
+
+  private void abandonIfDeposed(CompletableFuture<?> call, NodeId receiver) {
+    if (!replica.leader().equals(Optional.of(receiver))) {
+      call.completeExceptionally(KvError.LEADER_CHANGED.exception());
+    }
+  }
+
+  private final class Attempt<T> {
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+    private final Supplier<CompletableFuture<T>> local;
+    private final Function<NodeId, CompletableFuture<T>> remote;
+    private final long startNanos = System.nanoTime();
+
+    Attempt(Supplier<CompletableFuture<T>> local, Function<NodeId, CompletableFuture<T>> remote) {
+      this.local = local;
+      this.remote = remote;
+    }
+
+    void start() {
+      completeFrom(local.get(), this::forward);
+    }
+
+    private void forward() {
+      NodeId leader = replica.leader().orElse(null);
+      if (leader == null || leader.equals(replica.status().self())) {
+        retry(KvError.NO_LEADER);
+        return;
+      }
+      CompletableFuture<T> call = remote.apply(leader);
+      inFlight.put(call, leader);
+      abandonIfDeposed(call, leader); // The leader may have changed before the call was registered.
+      var unused = call.whenComplete((value, failure) -> inFlight.remove(call));
+      completeFrom(call, () -> retry(KvError.TIMEOUT));
+    }
+
+    private void completeFrom(CompletableFuture<T> call, Runnable onTransientFailure) {
+      var unused =
+          call.whenComplete(
+              (value, failure) -> {
+                if (failure == null) {
+                  result.complete(value);
+                } else if (isTransient(failure)) {
+                  onTransientFailure.run();
+                } else {
+                  result.completeExceptionally(failure);
+                }
+              });
+    }
+
+    private void retry(KvError errorAtTimeout) {
+      if (System.nanoTime() - startNanos >= timeout.toNanos()) {
+        result.completeExceptionally(errorAtTimeout.exception());
+      } else if (!thread.schedule(RETRY_DELAY, this::start)) {
+        result.completeExceptionally(KvError.SERVER_STOPPED.exception());
+      }
+    }
+  }
+
+  private static boolean isTransient(Throwable failure) {
+    Throwable cause = KvException.unwrap(failure);
+    if (cause instanceof KvException kv) {
+      return kv.error() == KvError.NOT_LEADER || kv.error() == KvError.LEADER_CHANGED;
+    }
+    return cause instanceof RequestFailedException
+        || Status.fromThrowable(cause).getCode() == Status.Code.UNAVAILABLE;
+  }
+}

@@ -1,0 +1,292 @@
+package io.balsa.kv.lease;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseGrantResponse;
+import io.balsa.kv.proto.LeaseGrpc;
+import io.balsa.kv.proto.LeaseKeepAliveRequest;
+import io.balsa.kv.proto.LeaseKeepAliveResponse;
+import io.balsa.kv.proto.LeaseLeasesRequest;
+import io.balsa.kv.proto.LeaseLeasesResponse;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.LeaseRevokeResponse;
+import io.balsa.kv.proto.LeaseStatus;
+import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.LeaseTimeToLiveResponse;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallerContext;
+import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.ResponseMemory;
+import io.balsa.kv.rpc.UnaryReply;
+import io.balsa.kv.state.LeaseView;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Lease service of the etcd v3 API. Grants and revocations are replicated through the Raft log. The leader's
+ * {@link Lessor} answers renewals and TTL queries. Handlers run on gRPC's event loops and don't block.
+ */
+public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /** The estimated heap size of a lease while a list of leases is read, sorted and sent. */
+  private static final int LISTED_LEASE_BYTES = 200;
+
+  private final RequestRouter router;
+  private final Lessor lessor;
+  private final LeaseView leases;
+  private final LeaseConfig config;
+  private final LongSupplier currentRevision;
+  private final ReadPool reads;
+  private final MemoryBudget responses;
+  private final LeaseLimit limit;
+  private final Supplier<AuthState> auth;
+  private final LeaderForwarder forwarder;
+  private final Set<KeepAliveStream> streams = ConcurrentHashMap.newKeySet();
+  private volatile boolean stopping;
+
+  public record Parts(
+      RequestRouter router,
+      Lessor lessor,
+      LeaseView leases,
+      LongSupplier currentRevision,
+      PeerCalls peers,
+      LeaseThread thread,
+      ReadPool reads,
+      MemoryBudget responses,
+      LeaseLimit limit,
+      Supplier<AuthState> auth) {}
+
+  public LeaseService(Parts parts, LeaseConfig config) {
+    this.router = parts.router();
+    this.lessor = parts.lessor();
+    this.leases = parts.leases();
+    this.currentRevision = parts.currentRevision();
+    this.config = config;
+    this.reads = parts.reads();
+    this.responses = parts.responses();
+    this.limit = parts.limit();
+    this.auth = parts.auth();
+    this.forwarder =
+        new LeaderForwarder(
+            parts.peers(), router.replica(), parts.thread(), config.requestTimeout());
+  }
+
+  /** Answers the calls that other members forward to this one. The node must be open. */
+  void servePeers() {
+    forwarder.serve(PeerMethod.RENEW_LEASE, this::renewLocally);
+    forwarder.serve(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally);
+  }
+
+  /** Must be called after each leader change. */
+  void onLeaderChange() {
+    forwarder.onLeaderChange();
+  }
+
+  @Override
+  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
+    UnaryReply.send(observer, grant(request, CallerContext.caller()));
+  }
+
+  /** Grants a lease on behalf of a user. Also used by other services of this member. */
+  public CompletableFuture<LeaseGrantResponse> grant(
+      LeaseGrantRequest request, @Nullable Caller caller) {
+    if (request.getTTL() > LeaseConfig.TTL_SECONDS_MAX) {
+      return CompletableFuture.failedFuture(KvError.LEASE_TTL_TOO_LARGE.exception());
+    }
+    if (!limit.allowsAnother()) {
+      return CompletableFuture.failedFuture(KvError.TOO_MANY_LEASES.exception());
+    }
+    boolean isIdGenerated = request.getID() == 0;
+    LeaseGrantRequest.Builder grant =
+        request.toBuilder().setTTL(Math.max(request.getTTL(), config.ttlSecondsMin()));
+    if (isIdGenerated) {
+      grant.setID(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+    }
+    KvCommand.Builder command = KvCommand.newBuilder().setLeaseGrant(grant);
+    if (caller != null) {
+      command.setCaller(caller);
+    }
+    return router
+        .propose(
+            command,
+            result -> {
+              LeaseGrantResponse response = CommandResults.of(result, LeaseGrantResponse.class);
+              return response.toBuilder().setHeader(withMember(response.getHeader())).build();
+            })
+        .exceptionallyCompose(
+            failure ->
+                isIdGenerated && isLeaseExists(failure)
+                    ? grant(request, caller)
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean isLeaseExists(Throwable failure) {
+    return KvException.unwrap(failure) instanceof KvException kv
+        && kv.error() == KvError.LEASE_EXISTS;
+  }
+
+  @Override
+  public void leaseRevoke(
+      LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
+    UnaryReply.send(
+        observer,
+        router.propose(
+            CallerContext.command().setLeaseRevoke(request),
+            result -> {
+              LeaseRevokeResponse response = CommandResults.of(result, LeaseRevokeResponse.class);
+              return response.toBuilder().setHeader(withMember(response.getHeader())).build();
+            }));
+  }
+
+  @Override
+  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+      StreamObserver<LeaseKeepAliveResponse> observer) {
+    KeepAliveStream stream =
+        new KeepAliveStream(
+            (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
+            this::keepAlive,
+            streams::remove);
+    streams.add(stream);
+    if (stopping) {
+      stream.stop();
+    }
+    return stream;
+  }
+
+  /** Ends all current and future keep-alive streams with a "server stopped" error. */
+  public void endStreams() {
+    stopping = true; // Set first: a concurrent call adds its stream and then checks this flag.
+    List.copyOf(streams).forEach(KeepAliveStream::stop);
+  }
+
+  private CompletableFuture<LeaseKeepAliveResponse> keepAlive(LeaseKeepAliveRequest request) {
+    ResponseHeader header = header();
+    return forwarder
+        .call(PeerMethod.RENEW_LEASE, this::renewLocally, request, CallerContext.caller())
+        .thenApply(response -> response.toBuilder().setHeader(header).build());
+  }
+
+  private CompletableFuture<LeaseKeepAliveResponse> renewLocally(
+      LeaseKeepAliveRequest request, @Nullable Caller caller) {
+    long id = request.getID();
+    return lessor
+        .renew(id, () -> authorizeRenewal(id, caller))
+        .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
+  }
+
+  /** Like revoking a lease, renewing it requires write access to all its keys. */
+  private CompletableFuture<Void> authorizeRenewal(long lease, @Nullable Caller caller) {
+    Permissions access = Permissions.of(auth.get(), caller);
+    if (access.isRoot()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<List<ByteString>> keys = new CompletableFuture<>();
+    reads.read(keys, () -> leases.keys(lease));
+    return keys.thenAccept(access::writeKeys);
+  }
+
+  @Override
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
+    Caller caller = CallerContext.caller();
+    ResponseMemory memory = ResponseMemory.ofCall(responses);
+    memory.reply(
+        observer,
+        forwarder
+            .call(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, request, caller)
+            .thenCompose(
+                ttl ->
+                    request.getKeys() && ttl.getTTL() >= 0
+                        ? withKeys(ttl, caller, memory)
+                        : CompletableFuture.completedFuture(ttl))
+            .thenApply(response -> response.toBuilder().setHeader(header()).build()));
+  }
+
+  private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveLocally(
+      LeaseTimeToLiveRequest request, @Nullable Caller caller) {
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder().setID(request.getID()).setTTL(-1);
+    return lessor
+        .timeToLive(request.getID())
+        .thenApply(
+            ttl -> {
+              var unused = Permissions.of(auth.get(), caller); // Throws unless the user is valid.
+              ttl.ifPresent(
+                  t -> response.setTTL(t.remainingSeconds()).setGrantedTTL(t.grantedSeconds()));
+              return response.build();
+            });
+  }
+
+  /** Adds the keys from this member's state, so that responses between members stay small. */
+  private CompletableFuture<LeaseTimeToLiveResponse> withKeys(
+      LeaseTimeToLiveResponse ttl, @Nullable Caller caller, ResponseMemory memory) {
+    Function<ResultMemory, LeaseTimeToLiveResponse> query =
+        result -> ttl.toBuilder().addAllKeys(readableKeys(ttl.getID(), caller, result)).build();
+    return router.readBarrier().thenCompose(passed -> read(memory, query));
+  }
+
+  private List<ByteString> readableKeys(long lease, @Nullable Caller caller, ResultMemory memory) {
+    List<ByteString> keys = leases.keys(lease, memory);
+    Permissions.of(auth.get(), caller).readKeys(keys);
+    return keys;
+  }
+
+  /** Runs a query on a read thread, because reading many leases or keys would block gRPC's event loop for too long. */
+  private <T> CompletableFuture<T> read(ResponseMemory memory, Function<ResultMemory, T> query) {
+    CompletableFuture<T> response = new CompletableFuture<>();
+    memory.read(reads, ClientId.ofCaller(), response, query);
+    return response;
+  }
+
+  @Override
+  public void leaseLeases(
+      LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
+    Caller caller = CallerContext.caller();
+    ResponseMemory memory = ResponseMemory.ofCall(responses);
+    memory.reply(observer, read(memory, result -> list(caller, result)));
+  }
+
+  /** The leader sorts leases by remaining TTL. The user must have permission to read every key attached to a lease. */
+  private LeaseLeasesResponse list(@Nullable Caller caller, ResultMemory memory) {
+    LeaseLeasesResponse.Builder response = LeaseLeasesResponse.newBuilder().setHeader(header());
+    List<LeaseRecord> all = leases.all(memory, LISTED_LEASE_BYTES);
+    Permissions access = Permissions.of(auth.get(), caller); // At least as new as the leases.
+    for (LeaseRecord lease : lessor.sortByExpiry(all)) {
+      if (!access.isRoot()) {
+        access.readKeys(leases.keys(lease.id()));
+      }
+      response.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
+    }
+    return response.build();
+  }
+
+  private ResponseHeader header() {
+    return router.header(currentRevision.getAsLong()).build();
+  }
+
+  private ResponseHeader withMember(ResponseHeader revisionOnly) {
+    return router.header(revisionOnly.getRevision()).build();
+  }
+}

@@ -1,0 +1,436 @@
+package io.balsa.kv.lease;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.lease.LeaseExpiryQueue.Lease;
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseExpire;
+import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
+import io.balsa.kv.request.Replica;
+import io.balsa.kv.state.ApplyListener;
+import io.balsa.kv.state.KvResult;
+import io.balsa.kv.state.LeaseView;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.model.Bytes;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the expiry of leases while this member leads. {@link #onStatus} starts and stops the tracking when the
+ * leadership changes. {@link #tick} proposes to revoke expired leases and to checkpoint the remaining TTL of long
+ * leases.
+ *
+ * <p>Thread-safe and non-blocking. The lock that guards the deadlines is never held during calls to other components.
+ * Futures complete on Raft's threads; longer tasks run on an executor.
+ */
+public final class Lessor implements ApplyListener {
+  /*
+   * Guarantee: a lease doesn't expire before its full TTL has passed since the grant and since the
+   * arrival of the latest successful renewal request.
+   *
+   * Within a term, the leader's monotonic clock provides this guarantee. It stands still while the
+   * process is suspended. Three rules preserve the guarantee when the leader changes:
+   *
+   *   1. A new leader restarts every replicated lease with its full TTL plus an election timeout,
+   *      after applying the first entry of its term. The new leader's state then includes every
+   *      grant and revocation that was committed in earlier terms.
+   *   2. A renewal is answered only after a heartbeat round that started after the request arrived
+   *      (`LeadershipConfirmation`). etcd has no such round. In etcd, a leader that was paused and
+   *      replaced can therefore promise a full TTL, although the new leader expires the lease
+   *      earlier. The round proves that no new leader had been elected when the request arrived.
+   *      Any leader that is elected afterwards therefore sets a deadline that is later than the
+   *      promised one. The round needs no disk write, and all waiting renewals share it.
+   *   3. An expiry or checkpoint entry contains the term in which it was proposed, and has no
+   *      effect if it is appended in a different term. This prevents etcd #15247: a leader that had
+   *      hung in fdatasync resumed and revoked all leases.
+   *
+   * These entries also name the incarnation of each lease, because its id can be revoked and granted
+   * again while they are in flight. Only the notifications of the apply thread add and remove
+   * leases. They precede the end of a heartbeat round, so a request finds every lease in the queue.
+   *
+   * A checkpoint records the remaining TTL of a long lease in the Raft log, so that the lease
+   * expires even if the leader changes often. After a checkpoint, a new leader starts from the
+   * remaining TTL instead of the full TTL of rule 1. A renewal must therefore first clear the
+   * checkpoint with another log entry. Without a checkpoint, a renewal doesn't write to the log.
+   * The renewals of a lease therefore write at most one entry per checkpoint interval.
+   */
+  private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
+
+  /** If the leader's clock advances by more than this number of ticks at once, the process was suspended. */
+  private static final int TICKS_LATE_MAX = 4;
+
+  /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
+  private static final int LOCK_BATCH = 1000;
+
+  private final Replica replica;
+  private final LeaseView leases;
+  private final LeaseConfig config;
+  private final RunningClock clock;
+  private final Executor background;
+  private final LeadershipConfirmation leadership;
+  private final Object lock = new Object();
+
+  /** Serializes the proposals that write or clear checkpoints. Acquired before {@link #lock}. */
+  private final Object checkpointOrder = new Object();
+
+  /** The current term's deadlines; null if this member doesn't lead. {@link #lock} guards the field and its content. */
+  private @Nullable LeaseExpiryQueue expiryQueue;
+
+  public record TimeToLive(long remainingSeconds, long grantedSeconds) {}
+
+  /** @param background runs tasks that would block Raft's threads for too long */
+  public Lessor(
+      Replica replica,
+      LeaseView leases,
+      LeaseConfig config,
+      LongSupplier nanoClock,
+      Executor background) {
+    this.replica = replica;
+    this.leases = leases;
+    this.config = config;
+    this.background = background;
+    this.clock = new RunningClock(nanoClock, config.tick().multipliedBy(TICKS_LATE_MAX));
+    this.leadership = new LeadershipConfirmation(replica);
+  }
+
+  private long now() {
+    return clock.millis();
+  }
+
+  // ---- leadership ----
+
+  /** Must be called after each change of the node's status. Starts or stops the tracking of leases. */
+  public void onStatus(NodeStatus status) {
+    List<CompletableFuture<Void>> lateRenewals = List.of();
+    LeaseExpiryQueue newQueue = null;
+    synchronized (lock) {
+      boolean isSameTerm =
+          expiryQueue != null && status.isLeader() && expiryQueue.term == status.term();
+      if (!isSameTerm && expiryQueue != null) {
+        lateRenewals = expiryQueue.allLateRenewals();
+        expiryQueue = null;
+      }
+      if (!isSameTerm && status.isLeader()) {
+        newQueue = new LeaseExpiryQueue(status.term(), config, now());
+        expiryQueue = newQueue;
+      }
+    }
+    lateRenewals.forEach(
+        renewal -> renewal.completeExceptionally(KvError.LEADER_CHANGED.exception()));
+    if (newQueue != null) {
+      promote(newQueue);
+    }
+  }
+
+  /** Adds all leases to the queue after a ReadIndex round, so that the entries of earlier terms are applied first. */
+  private void promote(LeaseExpiryQueue newQueue) {
+    synchronized (lock) {
+      if (expiryQueue != newQueue || newQueue.isPromoted() || newQueue.isPromoting) {
+        return;
+      }
+      newQueue.isPromoting = true;
+    }
+    var unused =
+        leadership
+            .confirm()
+            .thenAcceptAsync(term -> promoteWithLeases(newQueue, term), background)
+            .whenComplete(
+                (done, failure) -> {
+                  synchronized (lock) {
+                    newQueue.isPromoting = false; // After a failure, the next tick retries.
+                  }
+                });
+  }
+
+  private void promoteWithLeases(LeaseExpiryQueue newQueue, long confirmedTerm) {
+    if (confirmedTerm != newQueue.term) {
+      return;
+    }
+    List<LeaseRecord> records = leases.all();
+    synchronized (lock) {
+      newQueue.promote(records, now());
+    }
+    LOG.info(
+        "tracking the expiry of {} leases as leader of term {}", records.size(), newQueue.term);
+  }
+
+  // ---- applied commands ----
+
+  @Override
+  public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
+    replace(lease.id(), lease);
+  }
+
+  @Override
+  public void onLeaseRevoked(long id) {
+    replace(id, null);
+  }
+
+  /** Ends the current incarnation of a lease, and begins the next one, if any. */
+  private void replace(long id, @Nullable LeaseRecord next) {
+    List<CompletableFuture<Void>> lateRenewals;
+    synchronized (lock) {
+      if (expiryQueue == null) {
+        return;
+      }
+      lateRenewals = expiryQueue.remove(id);
+      if (next != null) {
+        expiryQueue.add(next, now());
+      }
+    }
+    lateRenewals.forEach(renewal -> renewal.complete(null));
+  }
+
+  @Override
+  public void onLeaseCheckpointed(long id, long remainingSeconds) {
+    synchronized (lock) {
+      Lease lease = expiryQueue == null ? null : expiryQueue.get(id);
+      if (lease != null && remainingSeconds > 0) {
+        lease.isCheckpointed = true;
+      }
+    }
+  }
+
+  // ---- requests ----
+
+  /**
+   * Renews a lease. Completes with the lease's TTL in seconds, or with 0 if the lease doesn't exist. For an expired
+   * lease, completes with 0 after the revocation. Fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead.
+   *
+   * @param permission starts a check whose failure prevents the renewal. It is called when this member has applied all
+   *     entries that were committed before this call
+   */
+  public CompletableFuture<Long> renew(long id, Supplier<CompletableFuture<Void>> permission) {
+    return leadership
+        .confirm()
+        .thenCompose(term -> permission.get().thenCompose(permitted -> renewAsLeader(id, term)));
+  }
+
+  private CompletableFuture<Long> renewAsLeader(long id, long term) {
+    Lease lease;
+    synchronized (lock) {
+      LeaseExpiryQueue queue = queueOf(term);
+      lease = queue.get(id);
+      if (lease == null) {
+        return CompletableFuture.completedFuture(0L);
+      }
+      long now = now();
+      queue.expireIfOverdue(lease, now);
+      if (lease.isExpired) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        lease.lateRenewals.add(ended);
+        return ended.thenCompose(done -> renewAsLeader(id, term));
+      }
+      if (!lease.isCheckpointed) {
+        queue.renew(lease, now);
+        return CompletableFuture.completedFuture(lease.ttlSeconds);
+      }
+    }
+    return clearCheckpoint(lease, term).thenCompose(done -> renewAfterClearing(lease, term, done));
+  }
+
+  /** @throws io.balsa.kv.api.KvException LEADER_CHANGED if the term has ended or its leases aren't loaded yet */
+  private LeaseExpiryQueue queueOf(long term) {
+    LeaseExpiryQueue queue = expiryQueue;
+    if (queue == null || queue.term != term || !queue.isPromoted()) {
+      throw KvError.LEADER_CHANGED.exception();
+    }
+    return queue;
+  }
+
+  /** Proposes to clear a lease's checkpoint. Completes with true if the command was committed in the given term. */
+  private CompletableFuture<Boolean> clearCheckpoint(Lease lease, long term) {
+    CompletableFuture<Outcome<KvResult>> logged;
+    synchronized (checkpointOrder) {
+      synchronized (lock) {
+        queueOf(term).cancelCheckpoint(lease);
+      }
+      logged = replica.propose(checkpointCommand(List.of(lease.seen(0)), term));
+    }
+    return logged.thenApply(outcome -> hasTakenEffect(outcome, term));
+  }
+
+  private static boolean hasTakenEffect(@Nullable Outcome<KvResult> outcome, long term) {
+    return outcome instanceof Outcome.Committed<KvResult> committed
+        && committed.id().term() == term
+        && committed.result() instanceof KvResult.Ok;
+  }
+
+  private CompletableFuture<Long> renewAfterClearing(Lease lease, long term, boolean committed) {
+    synchronized (lock) {
+      LeaseExpiryQueue queue = queueOf(term);
+      if (queue.get(lease.id) == lease) {
+        if (committed && !lease.isExpired) {
+          lease.isCheckpointed = false;
+          queue.renew(lease, now());
+          return CompletableFuture.completedFuture(lease.ttlSeconds);
+        }
+        queue.scheduleCheckpoint(lease, now());
+        return CompletableFuture.failedFuture(KvError.TIMEOUT.exception());
+      }
+    }
+    return renewAsLeader(lease.id, term); // The incarnation has ended.
+  }
+
+  /** The remaining TTL; empty if the lease doesn't exist. Fails like {@link #renew} if this member doesn't lead. */
+  public CompletableFuture<Optional<TimeToLive>> timeToLive(long id) {
+    return leadership.confirm().thenCompose(term -> timeToLiveAsLeader(id, term));
+  }
+
+  private CompletableFuture<Optional<TimeToLive>> timeToLiveAsLeader(long id, long term) {
+    synchronized (lock) {
+      LeaseExpiryQueue queue = queueOf(term);
+      Lease lease = queue.get(id);
+      if (lease == null) {
+        return CompletableFuture.completedFuture(Optional.empty());
+      }
+      long remaining = Math.max(0, queue.remainingMillis(lease, now()) / 1000);
+      return CompletableFuture.completedFuture(
+          Optional.of(new TimeToLive(remaining, lease.ttlSeconds)));
+    }
+  }
+
+  /** Sorts leases by remaining TTL. Returns the list unchanged if this member doesn't lead. */
+  public List<LeaseRecord> sortByExpiry(List<LeaseRecord> records) {
+    Map<Long, Long> remainingMillis = new HashMap<>();
+    for (int from = 0; from < records.size(); from += LOCK_BATCH) {
+      int to = Math.min(records.size(), from + LOCK_BATCH);
+      synchronized (lock) {
+        if (expiryQueue == null) {
+          return records;
+        }
+        for (LeaseRecord record : records.subList(from, to)) {
+          Lease lease = expiryQueue.get(record.id());
+          if (lease != null) {
+            remainingMillis.put(record.id(), expiryQueue.remainingMillis(lease, now()));
+          }
+        }
+      }
+    }
+    return records.stream()
+        .sorted(
+            Comparator.comparing(
+                record -> remainingMillis.getOrDefault(record.id(), Long.MAX_VALUE)))
+        .toList();
+  }
+
+  // ---- expiry and checkpoints ----
+
+  /** Proposes due revocations and checkpoints. Must be called on one thread, every {@link LeaseConfig#tick}. */
+  public void tick() {
+    LeaseExpiryQueue queue;
+    boolean isPromoted;
+    synchronized (lock) {
+      queue = expiryQueue;
+      isPromoted = queue != null && queue.isPromoted();
+    }
+    if (queue == null) {
+      return;
+    }
+    if (!isPromoted) {
+      promote(queue);
+      return;
+    }
+    if (!leases.mayExpire()) {
+      return;
+    }
+    logCheckpoints(queue);
+    proposeExpiredBatch(queue);
+  }
+
+  private void logCheckpoints(LeaseExpiryQueue queue) {
+    List<SeenLease> checkpoints;
+    CompletableFuture<Outcome<KvResult>> logged;
+    synchronized (checkpointOrder) {
+      synchronized (lock) {
+        checkpoints = queue.checkpointBatch(now());
+      }
+      if (checkpoints.isEmpty()) {
+        return;
+      }
+      Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
+      logged = replica.propose(checkpointCommand(checkpoints, queue.term));
+    }
+    var unused =
+        logged.whenComplete(
+            (outcome, failure) -> {
+              if (!(outcome instanceof Outcome.Committed<KvResult>)) {
+                LOG.debug("failed to log {} lease checkpoints: {}", checkpoints.size(), outcome);
+              }
+            });
+  }
+
+  /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
+  private void proposeExpiredBatch(LeaseExpiryQueue queue) {
+    List<SeenLease> batch;
+    synchronized (lock) {
+      if (expiryQueue != queue || queue.isExpiring || now() < queue.expiryNotBefore) {
+        return;
+      }
+      batch = queue.expiredBatch(now());
+      if (batch.isEmpty()) {
+        return;
+      }
+      queue.isExpiring = true;
+    }
+    var unused =
+        leadership
+            .confirm()
+            .thenCompose(term -> proposeExpiry(queue, term, batch))
+            .whenCompleteAsync(
+                (outcome, failure) -> onExpiryOutcome(queue, outcome, failure), background);
+  }
+
+  private CompletableFuture<Outcome<KvResult>> proposeExpiry(
+      LeaseExpiryQueue queue, long confirmedTerm, List<SeenLease> batch) {
+    if (confirmedTerm != queue.term) {
+      return CompletableFuture.failedFuture(KvError.LEADER_CHANGED.exception());
+    }
+    Failpoints.at(KvFailpoint.LEASE_BEFORE_EXPIRY);
+    LeaseExpire expire = LeaseExpire.newBuilder().addAllLeases(batch).setTerm(queue.term).build();
+    return replica.propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseExpire(expire)));
+  }
+
+  private void onExpiryOutcome(
+      LeaseExpiryQueue queue, @Nullable Outcome<KvResult> outcome, @Nullable Throwable failure) {
+    boolean hasEffect = hasTakenEffect(outcome, queue.term);
+    synchronized (lock) {
+      queue.isExpiring = false;
+      queue.expiryNotBefore = hasEffect ? now() : now() + config.expiryPause().toMillis();
+    }
+    if (outcome instanceof Outcome.Committed) {
+      proposeExpiredBatch(queue);
+    } else {
+      LOG.info(
+          "failed to revoke expired leases, retrying: {}", outcome == null ? failure : outcome);
+    }
+  }
+
+  private static Bytes checkpointCommand(List<SeenLease> checkpoints, long term) {
+    LeaseRemainders remainders =
+        LeaseRemainders.newBuilder().addAllLeases(checkpoints).setTerm(term).build();
+    return CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(remainders));
+  }
+
+  /** Returns the number of tracked leases; 0 if this member doesn't lead. */
+  public int size() {
+    synchronized (lock) {
+      return expiryQueue == null ? 0 : expiryQueue.size();
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.balsa.kv.lock;
+
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.keys.RequestValidator;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseGrantResponse;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.CallerContext;
+import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.state.KvResult;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.ReadView;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * In-process access to the store for the Lock and Election services. Requests pass the same checks as those of remote
+ * clients. Thread-safe and non-blocking; futures fail with {@link KvException}.
+ */
+public final class LocalKvClient {
+  private final Parts parts;
+
+  /** The user on whose behalf commands are proposed; null without authentication. */
+  private final @Nullable Caller caller;
+
+  /** @param grants grants a lease through the Lease service, on behalf of a user */
+  public record Parts(
+      RequestRouter router,
+      KvStateMachine state,
+      RequestValidator validator,
+      ReadPool reads,
+      BiFunction<LeaseGrantRequest, @Nullable Caller, CompletableFuture<LeaseGrantResponse>>
+          grants) {}
+
+  public LocalKvClient(Parts parts) {
+    this(parts, null);
+  }
+
+  private LocalKvClient(Parts parts, @Nullable Caller caller) {
+    this.parts = parts;
+    this.caller = caller;
+  }
+
+  /** Returns a client for the user of the current gRPC call. The client can be used on any thread. */
+  LocalKvClient forCaller() {
+    return new LocalKvClient(parts, CallerContext.caller());
+  }
+
+  CompletableFuture<TxnResponse> txn(TxnRequest request) {
+    return txn(KvCommand.newBuilder().setTxn(request));
+  }
+
+  CompletableFuture<TxnResponse> txn(KvCommand.Builder command) {
+    try {
+      parts.validator().txn(command.getTxn());
+    } catch (KvException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return propose(command, TxnResponse.class)
+        .thenApply(
+            response ->
+                response.toBuilder()
+                    .setHeader(headerAt(response.getHeader().getRevision()))
+                    .build());
+  }
+
+  /** Completes with a revision that includes every write that was acknowledged before the call. */
+  CompletableFuture<Long> currentRevision() {
+    return parts
+        .router()
+        .commandBarrier()
+        .thenApply(passed -> parts.state().events().currentRevision());
+  }
+
+  /** Grants a lease. Completes with the lease's id. */
+  CompletableFuture<Long> grantLease(long ttlSeconds) {
+    return parts
+        .grants()
+        .apply(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build(), caller)
+        .thenApply(LeaseGrantResponse::getID);
+  }
+
+  CompletableFuture<Void> revokeLease(long id) {
+    return propose(KvCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(id)))
+        .thenAccept(response -> {});
+  }
+
+  /** Reads the state that this member has applied. Runs on a read thread. */
+  <T> CompletableFuture<T> readApplied(Function<ReadView, T> read) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    parts.reads().read(result, () -> onView(read));
+    return result;
+  }
+
+  <T> CompletableFuture<T> readLinearizable(Function<ReadView, T> read) {
+    return parts.router().readBarrier().thenCompose(passed -> readApplied(read));
+  }
+
+  private <T> T onView(Function<ReadView, T> read) {
+    try (ReadView view = parts.state().view()) {
+      return read.apply(view);
+    }
+  }
+
+  private <T> CompletableFuture<T> propose(KvCommand.Builder command, Class<T> responseType) {
+    return propose(command).thenApply(result -> CommandResults.of(result, responseType));
+  }
+
+  private CompletableFuture<KvResult> propose(KvCommand.Builder command) {
+    if (caller != null) {
+      command.setCaller(caller);
+    }
+    return parts.router().propose(command);
+  }
+
+  ResponseHeader headerAt(long revision) {
+    return parts.router().header(revision).build();
+  }
+}

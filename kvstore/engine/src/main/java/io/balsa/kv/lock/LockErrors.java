@@ -1,0 +1,30 @@
+package io.balsa.kv.lock;
+
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.api.KvException;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The errors of the Lock and Election services. As in etcd, a rejected request fails with the usual text, but with the
+ * code UNKNOWN. Stateless.
+ */
+final class LockErrors {
+  private LockErrors() {}
+
+  static <T> CompletableFuture<T> withoutCode(CompletableFuture<T> answer) {
+    return answer.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(withoutCode(failure)));
+  }
+
+  /** Keeps the codes of failures after which clients repeat the request on another member. */
+  static Throwable withoutCode(Throwable failure) {
+    if (KvException.unwrap(failure) instanceof KvException rejection) {
+      Code code = rejection.error().code();
+      if (code != Code.UNAVAILABLE && code != Code.CANCELLED && code != Code.UNKNOWN) {
+        return Status.UNKNOWN.withDescription(rejection.error().text()).asRuntimeException();
+      }
+    }
+    return failure;
+  }
+}

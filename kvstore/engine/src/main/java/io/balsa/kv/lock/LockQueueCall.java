@@ -1,0 +1,253 @@
+package io.balsa.kv.lock;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.watch.WatchHub;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's call that joins a {@link LockQueue} and completes when the client holds the lock.
+ *
+ * <p>The steps run one after another, so the fields need no lock. The response can be cancelled on any thread.
+ */
+final class LockQueueCall<T> {
+  private static final Logger log = LoggerFactory.getLogger(LockQueueCall.class);
+
+  /** The TTL of the lease that is granted if the client specifies no lease, as in etcd. This lease is never renewed. */
+  private static final long SESSION_TTL_SECONDS = 60;
+
+  private static final Executor RETRY =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+
+  /*
+   * Calls with the same lease share a key, and each of them has a claim on it. The state machine
+   * counts the claims, because the commands of an abandoned call and its repetition can reach the
+   * log in any order. A key that remains in the queue blocks all clients behind it.
+   *
+   *   success                 keeps its claim: the client holds the lock
+   *   cancelled or failed     withdraws its claim, and deletes the key if no claim remains
+   *   member stops            withdraws its claim, but keeps the key: a retry on another member
+   *                           finds the same ticket
+   *
+   * If the call was granted its own lease, it deletes the key by revoking this lease. If the
+   * revocation fails, the key remains until the lease expires.
+   */
+  private final LockQueue queue;
+  private final WatchHub hub;
+  private final Options options;
+  private final Function<Grant, T> toResponse;
+  private final CompletableFuture<T> response = new CompletableFuture<>();
+
+  /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
+  private long grantedLease;
+
+  /** The ticket on which this call has a claim. */
+  private @Nullable LockTicket claimed;
+
+  private volatile @Nullable KeyDeletionWaiter deletionWaiter;
+
+  /**
+   * The parameters of a call.
+   *
+   * @param lease the client's lease; 0 to grant a lease for the call
+   * @param updatesValue whether to update the value if the lease already has a ticket
+   * @param lostError the error with which the call fails if its ticket is deleted while it is waiting
+   */
+  record Options(long lease, ByteString value, boolean updatesValue, KvError lostError) {}
+
+  /**
+   * The ticket and the lease with which a successful call holds the lock.
+   *
+   * @param joinHeader the response header of the transaction that joined the queue
+   * @param grantHeader the response header of the step that acquired the lock: joining the queue, or the read after the
+   *     last wait
+   */
+  record Grant(
+      LockTicket ticket, long lease, ResponseHeader joinHeader, ResponseHeader grantHeader) {}
+
+  private record Candidate(LockTicket ticket, long lease, ResponseHeader joinHeader) {}
+
+  LockQueueCall(LockQueue queue, WatchHub hub, Options options, Function<Grant, T> toResponse) {
+    this.queue = queue;
+    this.hub = hub;
+    this.options = options;
+    this.toResponse = toResponse;
+  }
+
+  /** Starts the call. The returned future must be cancelled when the client cancels the call. */
+  CompletableFuture<T> start() {
+    var unused = response.whenComplete((value, failure) -> cancelWaiter());
+    if (options.lease() != 0) {
+      join(options.lease());
+    } else {
+      // The lease id is stored even if the client has cancelled the call, so that the lease is
+      // revoked.
+      then(
+          queue.kv().grantLease(SESSION_TTL_SECONDS).thenApply(id -> grantedLease = id),
+          this::join);
+    }
+    return response;
+  }
+
+  private void join(long lease) {
+    then(
+        queue.join(lease, options.value()).thenApply(this::rememberClaim),
+        entry -> {
+          Candidate candidate = new Candidate(entry.ticket(), lease, entry.header());
+          if (options.updatesValue() && !entry.value().equals(options.value())) {
+            updateValue(candidate);
+          } else {
+            checkPosition(candidate);
+          }
+        });
+  }
+
+  private LockQueue.Entry rememberClaim(LockQueue.Entry entry) {
+    claimed = entry.ticket();
+    return entry;
+  }
+
+  private void updateValue(Candidate candidate) {
+    then(
+        queue.updateValue(candidate.ticket(), candidate.lease(), options.value()),
+        updated -> {
+          if (updated.getSucceeded()) {
+            checkPosition(candidate);
+          } else {
+            failLost();
+          }
+        });
+  }
+
+  /** Reads the position from local state, which already contains this ticket and all tickets before it. */
+  private void checkPosition(Candidate candidate) {
+    then(
+        queue.kv().readApplied(view -> queue.positionOf(candidate.ticket(), view)),
+        position -> onPosition(candidate, position, candidate.joinHeader()));
+  }
+
+  /** Uses a linearizable read, because another member may already have confirmed the release of this ticket. */
+  private void recheckPosition(Candidate candidate) {
+    then(
+        queue.kv().readLinearizable(view -> queue.positionOf(candidate.ticket(), view)),
+        position -> onPosition(candidate, position, queue.kv().headerAt(position.revision())));
+  }
+
+  private void onPosition(Candidate candidate, LockQueue.Position position, ResponseHeader now) {
+    if (!position.exists()) {
+      failLost();
+    } else if (position.previous().isPresent()) {
+      waitForDeletion(candidate, position.previous().get(), position.revision() + 1);
+    } else {
+      Grant grant = new Grant(candidate.ticket(), candidate.lease(), candidate.joinHeader(), now);
+      if (!response.complete(toResponse.apply(grant))) {
+        cleanUp(KvError.REQUEST_CANCELED.exception());
+      }
+    }
+  }
+
+  /**
+   * Waits until the preceding key or the call's own key is deleted. Each client watches only its direct predecessor, so
+   * a release wakes up a single waiter. The call's own key is deleted if its lease expires.
+   */
+  private void waitForDeletion(Candidate candidate, ByteString previous, long fromRevision) {
+    KeyDeletionWaiter waiter =
+        KeyDeletionWaiter.start(hub, List.of(previous, candidate.ticket().key()), fromRevision);
+    deletionWaiter = waiter;
+    if (response.isDone()) {
+      waiter.cancel(); // The call was cancelled before deletionWaiter was set.
+    }
+    then(waiter.deletion(), deleted -> recheckPosition(candidate));
+  }
+
+  private void cancelWaiter() {
+    KeyDeletionWaiter waiter = deletionWaiter;
+    if (waiter != null) {
+      waiter.cancel();
+    }
+  }
+
+  private <S> void then(CompletableFuture<S> step, Consumer<S> next) {
+    var unused =
+        step.whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                fail(failure);
+              } else if (response.isDone()) {
+                fail(KvError.REQUEST_CANCELED.exception());
+              } else {
+                runCatching(() -> next.accept(done));
+              }
+            });
+  }
+
+  private void runCatching(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException | Error e) {
+      fail(e); // Without a response, the client would wait forever.
+    }
+  }
+
+  private void failLost() {
+    claimed = null;
+    fail(options.lostError().exception());
+  }
+
+  private void fail(Throwable failure) {
+    cleanUp(failure);
+    response.completeExceptionally(LockErrors.withoutCode(failure));
+  }
+
+  private void cleanUp(Throwable reason) {
+    LockTicket ticket = claimed;
+    claimed = null;
+    if (grantedLease != 0) {
+      logFailure(queue.kv().revokeLease(grantedLease), "lease " + Long.toHexString(grantedLease));
+    } else if (ticket != null) {
+      logFailure(
+          leave(ticket, !is(KvError.SERVER_STOPPED, reason)), "key " + ticket.key().toStringUtf8());
+    }
+  }
+
+  /** Repeats the command while there is no leader, or while the leader is overloaded. */
+  private CompletableFuture<TxnResponse> leave(LockTicket ticket, boolean releasesIfLast) {
+    return queue
+        .leave(ticket, options.lease(), releasesIfLast)
+        .exceptionallyCompose(
+            failure ->
+                is(KvError.NOT_PROPOSED, failure) || is(KvError.TOO_MANY_REQUESTS, failure)
+                    ? CompletableFuture.runAsync(() -> {}, RETRY)
+                        .thenCompose(paused -> leave(ticket, releasesIfLast))
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  private static boolean is(KvError error, Throwable failure) {
+    return KvException.unwrap(failure) instanceof KvException kv && kv.error() == error;
+  }
+
+  private static void logFailure(CompletableFuture<?> removal, String what) {
+    var unused =
+        removal.whenComplete(
+            (result, failure) -> {
+              if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
+                log.warn(
+                    "failed to release {}; other clients can't acquire the lock until the lease"
+                        + " expires: {}",
+                    what,
+                    failure.toString());
+              }
+            });
+  }
+}

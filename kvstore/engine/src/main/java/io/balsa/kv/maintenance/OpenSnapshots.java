@@ -1,0 +1,107 @@
+package io.balsa.kv.maintenance;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.SnapshotResponse;
+import io.balsa.kv.rpc.StreamPump.Source;
+import io.grpc.Status;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshots that are being sent. Their number is limited, because each one keeps old database files on disk. If the
+ * limit is reached, a new snapshot replaces one whose client has stalled, so that stalled clients can't prevent backups.
+ * Thread-safe.
+ */
+final class OpenSnapshots {
+  static final Duration STALLED_AFTER = Duration.ofMinutes(1);
+
+  private final int openMax;
+  private final LongSupplier nanoTime;
+  private final Set<OpenSnapshot> open = new LinkedHashSet<>(); // Guarded by this.
+
+  /** @param nanoTime a clock such as {@link System#nanoTime} */
+  OpenSnapshots(int openMax, LongSupplier nanoTime) {
+    this.openMax = openMax;
+    this.nanoTime = nanoTime;
+  }
+
+  /** @throws io.balsa.kv.api.KvException TOO_MANY_REQUESTS if the limit is reached and no client has stalled */
+  Source<SnapshotResponse> open(Supplier<? extends Source<SnapshotResponse>> opener) {
+    OpenSnapshot snapshot = new OpenSnapshot();
+    synchronized (this) {
+      if (open.size() == openMax) {
+        open.removeIf(OpenSnapshot::endIfStalled);
+      }
+      if (open.size() == openMax) {
+        throw KvError.TOO_MANY_REQUESTS.exception();
+      }
+      open.add(snapshot);
+    }
+    try {
+      snapshot.start(opener.get());
+      return snapshot;
+    } catch (RuntimeException | Error e) {
+      remove(snapshot);
+      throw e;
+    }
+  }
+
+  private synchronized void remove(OpenSnapshot snapshot) {
+    open.remove(snapshot);
+  }
+
+  private final class OpenSnapshot implements Source<SnapshotResponse> {
+    // The following fields are guarded by `this`.
+    /** Null before the snapshot is ready, and after it was closed. */
+    private @Nullable Source<SnapshotResponse> source;
+
+    private long lastMessageNanos;
+
+    private synchronized void start(Source<SnapshotResponse> ready) {
+      source = ready;
+      lastMessageNanos = nanoTime.getAsLong();
+    }
+
+    @Override
+    public synchronized @Nullable SnapshotResponse next() throws IOException {
+      if (source == null) {
+        throw Status.ABORTED
+            .withDescription(
+                "the snapshot was cancelled because the client read nothing for a minute and"
+                    + " another client requested a snapshot; start again")
+            .asRuntimeException();
+      }
+      lastMessageNanos = nanoTime.getAsLong();
+      return source.next();
+    }
+
+    private synchronized boolean endIfStalled() {
+      boolean isStalled =
+          source != null && nanoTime.getAsLong() - lastMessageNanos >= STALLED_AFTER.toNanos();
+      if (isStalled) {
+        closeSource();
+      }
+      return isStalled;
+    }
+
+    @Override
+    public void close() {
+      // Not while holding this object's lock, because `open` takes the locks in the opposite order.
+      remove(this);
+      closeSource();
+    }
+
+    private synchronized void closeSource() {
+      Source<SnapshotResponse> last = source;
+      source = null;
+      if (last != null) {
+        last.close();
+      }
+    }
+  }
+}

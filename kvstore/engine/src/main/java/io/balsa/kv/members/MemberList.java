@@ -1,0 +1,140 @@
+package io.balsa.kv.members;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.api.HostAndPort;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.request.MemberDirectory;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A Raft membership as the member list of etcd's API. Immutable.
+ *
+ * <p>The data of each member is its {@link Member} message with the name and the URLs. The data of the group is the ids
+ * of the removed members, oldest first. A member that was added as a voter is a <em>pending voter</em> until it has
+ * caught up: etcd's API shows a voter, but Raft has a promotable learner, which counts towards no quorum.
+ */
+public final class MemberList implements MemberDirectory {
+  /** The number of removed ids that are kept. A member that was removed earlier is refused as unknown. */
+  private static final int REMOVED_MAX = 256;
+
+  private final Membership membership;
+  private final List<Member> members;
+  private final List<MemberId> removed = new ArrayList<>();
+
+  public MemberList(Membership membership) {
+    this.membership = membership;
+    this.members = membership.members().stream().map(this::decode).toList();
+    Bytes ids = membership.data().group();
+    for (int at = 0; at < ids.size(); at += Long.BYTES) {
+      removed.add(new MemberId(ids.getLong(at)));
+    }
+  }
+
+  /** Returns the first membership of a cluster with these voters. */
+  public static Membership initial(Collection<Member> voters) {
+    Map<NodeId, Bytes> data = new TreeMap<>();
+    Map<NodeId, String> endpoints = new TreeMap<>();
+    for (Member voter : voters) {
+      data.put(node(voter), encode(voter));
+      endpoints.put(node(voter), endpoint(voter));
+    }
+    return Membership.ofVoters(data.keySet())
+        .withEndpoints(endpoints)
+        .withData(Membership.Data.ofMembers(data));
+  }
+
+  /** Returns the data of a membership from which all members except one are removed. */
+  public Membership.Data dataWithOnly(MemberId survivor) {
+    List<MemberId> others =
+        membership.members().stream().map(MemberId::of).filter(id -> !id.equals(survivor)).toList();
+    return new Membership.Data(membership.data().members(), removedAnd(others));
+  }
+
+  Membership membership() {
+    return membership;
+  }
+
+  @Override
+  public List<Member> members() {
+    return members;
+  }
+
+  @Override
+  public boolean isLearner(MemberId id) {
+    return membership.isNonVotingLearner(id.toNodeId()) && !isPendingVoter(id);
+  }
+
+  @Override
+  public boolean isPendingVoter(MemberId id) {
+    return membership.promotable().contains(id.toNodeId());
+  }
+
+  boolean isOnlyVoter(MemberId id) {
+    return !membership.isJoint() && membership.voters().equals(Set.of(id.toNodeId()));
+  }
+
+  /** Returns whether the member has left. During its removal, a voter is still a member. */
+  public boolean wasRemoved(MemberId id) {
+    return removed.contains(id) && !membership.contains(id.toNodeId());
+  }
+
+  List<MemberId> removed() {
+    return removed.stream().filter(this::wasRemoved).toList();
+  }
+
+  /** Returns whether a member has ever caught up with its cluster. Until then, it has no name. */
+  public static boolean isStarted(Member member) {
+    return !member.getName().isEmpty();
+  }
+
+  /** Returns the data of the group after the removal of further members. */
+  Bytes removedAnd(List<MemberId> further) {
+    List<MemberId> all = Stream.concat(removed.stream(), further.stream()).distinct().toList();
+    List<MemberId> newest = all.subList(Math.max(0, all.size() - REMOVED_MAX), all.size());
+    ByteBuffer ids = ByteBuffer.allocate(Long.BYTES * newest.size());
+    newest.forEach(id -> ids.putLong(id.value()));
+    return Bytes.wrap(ids.array());
+  }
+
+  static NodeId node(Member member) {
+    return new MemberId(member.getID()).toNodeId();
+  }
+
+  /** Returns the transport's form of the first peer URL. */
+  static String endpoint(Member member) {
+    URI url = URI.create(member.getPeerURLs(0));
+    return url.getScheme() + "://" + HostAndPort.of(url);
+  }
+
+  /** Omits the id and the role, which the membership itself contains. */
+  static Bytes encode(Member member) {
+    return Bytes.wrap(member.toBuilder().clearID().clearIsLearner().build().toByteArray());
+  }
+
+  private Member decode(NodeId node) {
+    MemberId id = MemberId.of(node);
+    Bytes data = membership.data().members().getOrDefault(node, Bytes.EMPTY);
+    try {
+      return Member.newBuilder()
+          .mergeFrom(data.toByteArray())
+          .setID(id.value())
+          .setIsLearner(isLearner(id))
+          .build();
+    } catch (InvalidProtocolBufferException e) {
+      throw new DataCorruptionException("the data of member " + id + " is damaged", e);
+    }
+  }
+}

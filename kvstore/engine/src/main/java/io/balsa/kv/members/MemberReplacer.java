@@ -1,0 +1,108 @@
+package io.balsa.kv.members;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.members.Replacement;
+import io.balsa.kv.request.MemberContext;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader's part of a self-repair. A request alone proves nothing, because it may come from a copy of the member's
+ * directory on another host. The leader therefore checks twice, two election timeouts apart, that the old member isn't
+ * connected, and that the process at the member's own peer URL confirms the request. Thread-safe; no method blocks.
+ */
+public final class MemberReplacer {
+  private static final Logger log = LoggerFactory.getLogger(MemberReplacer.class);
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
+
+  private final MemberContext context;
+  private final ClusterMembers members;
+  private final MemberChanger changer;
+  private final PeerPortClient peerPorts;
+
+  MemberReplacer(
+      MemberContext context,
+      ClusterMembers members,
+      MemberChanger changer,
+      PeerPortClient peerPorts) {
+    this.context = context;
+    this.members = members;
+    this.changer = changer;
+    this.peerPorts = peerPorts;
+  }
+
+  /** Returns the time between the two checks. */
+  public static Duration observationTime(Duration electionTimeout) {
+    return electionTimeout.multipliedBy(2);
+  }
+
+  /** Completes when the replacement is committed. A failure's message tells the requester why it isn't. Idempotent. */
+  CompletableFuture<Void> replace(Replacement request) {
+    MemberId old = new MemberId(request.getOldId());
+    MemberId replacement = new MemberId(request.getNewId());
+    if (members.committed().wasRemoved(old) && members.member(replacement).isPresent()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    long pauseMillis = observationTime(context.electionTimeout()).toMillis();
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(this::check)
+        .thenComposeAsync(
+            passed -> check(request),
+            CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS, Runnable::run))
+        .thenCompose(
+            checked ->
+                changer.change(
+                    rules -> {
+                      requireGone(old, checked);
+                      return Optional.of(rules.replace(old, replacement));
+                    }))
+        .thenRun(
+            () -> log.warn("replaced member {}, whose data is damaged, by {}", old, replacement));
+  }
+
+  /** Returns the URL at which the request was confirmed. */
+  private CompletableFuture<String> check(Replacement request) {
+    if (request.getClusterId() != context.clusterId()) {
+      throw new IllegalArgumentException(
+          "this member belongs to cluster " + Long.toHexString(context.clusterId()));
+    }
+    MemberId old = new MemberId(request.getOldId());
+    String url = urlOf(old);
+    requireGone(old, url);
+    return peerPorts
+        .confirm(URI.create(url), request, CONFIRMATION_TIMEOUT)
+        .handle(
+            (confirmed, failure) -> {
+              if (failure != null) {
+                throw new IllegalStateException(
+                    "the leader doesn't reach the damaged member at its peer URL "
+                        + url
+                        + " ("
+                        + KvException.unwrap(failure).getMessage()
+                        + ")");
+              }
+              return url;
+            });
+  }
+
+  private void requireGone(MemberId old, String url) {
+    if (!context.replica().status().isLeader()) {
+      throw new IllegalStateException("this member isn't the leader");
+    }
+    if (changer.isConnected(old) || !urlOf(old).equals(url)) {
+      throw new IllegalStateException(
+          "member " + old + " is running at " + urlOf(old) + ", so this directory is a copy");
+    }
+  }
+
+  private String urlOf(MemberId id) {
+    return members.member(id).orElseThrow(KvError.MEMBER_NOT_FOUND::exception).getPeerURLs(0);
+  }
+}

@@ -1,0 +1,99 @@
+package io.balsa.kv.members;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.members.MembersRequest;
+import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.kv.proto.members.Replacement;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.transport.netty.UnknownPeerHandler;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/**
+ * Handles requests on the peer port from processes that aren't peers: tells removed members that they were removed,
+ * returns the member list, and replaces members with damaged data. Unless
+ * the peer port requires certificates, hosts aren't authenticated, and only trusted hosts may have access to the port.
+ * Thread-safe.
+ */
+public final class PeerPortService implements UnknownPeerHandler {
+  private final MemberContext context;
+  private final ClusterMembers members;
+  private final Function<Replacement, CompletableFuture<Void>> replacer;
+  private final CompletableFuture<NodeId> removed = new CompletableFuture<>();
+
+  PeerPortService(
+      MemberContext context,
+      ClusterMembers members,
+      Function<Replacement, CompletableFuture<Void>> replacer) {
+    this.context = context;
+    this.members = members;
+    this.replacer = replacer;
+  }
+
+  /** Completes with the id of the reporting peer when a peer reports that this member was removed. */
+  public CompletableFuture<NodeId> removed() {
+    return removed;
+  }
+
+  @Override
+  public boolean wasRemoved(NodeId node) {
+    return members.list().removed().stream().anyMatch(id -> id.toNodeId().equals(node));
+  }
+
+  /**
+   * A member with a leader learns of new members from its log. The only voter can't have missed a change: a caller that
+   * it doesn't know belongs to an earlier cluster with the same id.
+   */
+  @Override
+  public boolean admits(NodeId node) {
+    return context.replica().isOpen()
+        && !context.hasLeader()
+        && node.value().matches("[0-9a-f]{16}")
+        && !new MemberList(context.replica().status().membership()).isOnlyVoter(context.self());
+  }
+
+  @Override
+  public void onRemoved(NodeId reporter) {
+    removed.complete(reporter);
+  }
+
+  @Override
+  public CompletableFuture<Bytes> answer(Bytes encoded) {
+    MembersRequest request;
+    try {
+      request = MembersRequest.parseFrom(encoded.toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    CompletableFuture<Void> done =
+        switch (request.getKindCase()) {
+          case REPLACEMENT -> replacer.apply(request.getReplacement());
+          case CONFIRMATION ->
+              CompletableFuture.failedFuture(
+                  new IllegalStateException("a running member has this URL"));
+          case LINEARIZABLE, KIND_NOT_SET ->
+              request.getLinearizable()
+                  ? context.router().readBarrier()
+                  : CompletableFuture.completedFuture(null);
+        };
+    return done.handle(
+        (passed, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(KvException.unwrap(failure).getMessage(), failure);
+          }
+          MemberList list = members.list();
+          return Bytes.wrap(
+              MembersResponse.newBuilder()
+                  .setClusterId(context.clusterId())
+                  .addAllMembers(list.members())
+                  .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
+                  .build()
+                  .toByteArray());
+        });
+  }
+}

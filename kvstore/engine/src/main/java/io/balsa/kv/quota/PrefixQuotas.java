@@ -1,0 +1,153 @@
+package io.balsa.kv.quota;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.LogLimiter;
+import io.balsa.kv.model.SpaceCost;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.KvCommandOrBuilder;
+import io.balsa.kv.request.AdmissionControl;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.CommandAuthorizer;
+import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.rows.VersionRow;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rejects the commands that would enlarge a key prefix beyond its quota. A full prefix still accepts deletions, and puts
+ * that don't enlarge their keys. Commands in flight aren't counted. Thread-safe.
+ */
+public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PrefixQuotas.class);
+
+  private final Map<ByteString, Long> quotas;
+  private final KvStateMachine state;
+  private final Executor reads;
+  private final PrefixSizes sizes;
+  private final ClientRejections rejections;
+  private final Map<ByteString, LogLimiter> lines = new ConcurrentHashMap<>();
+
+  /**
+   * Must be created before entries are applied, and closed before the state.
+   *
+   * @param reads runs tasks that may wait for the disk
+   */
+  public PrefixQuotas(
+      QuotaSettings settings, KvStateMachine state, Executor reads, ClientRejections rejections) {
+    this.quotas = settings.prefixBytes();
+    this.state = state;
+    this.reads = reads;
+    this.rejections = rejections;
+    this.sizes = new PrefixSizes(state, quotas.keySet());
+    quotas.forEach(
+        (prefix, bytes) ->
+            LOG.info("quota of the prefix '{}': {} bytes", TextFormat.escapeBytes(prefix), bytes));
+  }
+
+  /** Returns the quota of each prefix in bytes. */
+  public Map<ByteString, Long> quotas() {
+    return quotas;
+  }
+
+  /** Returns the size of the current keys and values with a prefix that has a quota. */
+  public long usedBytes(ByteString prefix) {
+    return sizes.bytes(prefix);
+  }
+
+  /** Reads the current values only if the command wouldn't fit in addition to them. */
+  @Override
+  public CompletableFuture<Optional<KvError>> check(KvCommand.Builder command) {
+    if (quotas.isEmpty() || excess(command, key -> 0).isEmpty()) {
+      return AdmissionControl.admitted();
+    }
+    KvCommand built = command.build();
+    try {
+      return CompletableFuture.supplyAsync(() -> checkExactly(built), reads);
+    } catch (KvException overloaded) {
+      return CompletableFuture.failedFuture(overloaded);
+    }
+  }
+
+  private Optional<KvError> checkExactly(KvCommand command) {
+    PublishedState now = state.retain();
+    try {
+      if (now.auth().enabled()) {
+        // Otherwise, the error would reveal the size of a value to a user without permission.
+        CommandAuthorizer.check(command, now.auth(), lease -> List.of());
+      }
+      Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));
+      excess.ifPresent(this::report);
+      return excess.map(found -> KvError.PREFIX_QUOTA_EXCEEDED);
+    } finally {
+      now.snapshot().close();
+    }
+  }
+
+  private static long currentSize(MvccReader reader, ByteString key) {
+    VersionRow version = reader.latest(key);
+    return PrefixSizes.sizeOf(version == null ? null : reader.keyValue(key, version));
+  }
+
+  /** A command's growth that doesn't fit into the quota of a prefix. All sizes are bytes. */
+  private record Excess(ByteString prefix, long growth, long used, long quota) {}
+
+  private Optional<Excess> excess(
+      KvCommandOrBuilder command, ToLongFunction<ByteString> currentSize) {
+    for (Map.Entry<ByteString, Long> quota : quotas.entrySet()) {
+      ByteString prefix = quota.getKey();
+      long growth = SpaceCost.ofPuts(command, put -> growth(prefix, put, currentSize));
+      if (growth <= 0) {
+        continue;
+      }
+      long used = sizes.bytes(prefix);
+      if (growth > quota.getValue() - used) {
+        return Optional.of(new Excess(prefix, growth, used, quota.getValue()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** @param currentSize returns the size of a key with its value, or a lower bound */
+  private static long growth(
+      ByteString prefix, PutRequest put, ToLongFunction<ByteString> currentSize) {
+    ByteString key = put.getKey();
+    return put.getIgnoreValue() || !key.startsWith(prefix)
+        ? 0
+        : (long) key.size() + put.getValue().size() - currentSize.applyAsLong(key);
+  }
+
+  private void report(Excess excess) {
+    rejections.add(ClientRejections.Reason.PREFIX_QUOTA);
+    lines
+        .computeIfAbsent(excess.prefix, first -> new LogLimiter(1))
+        .admit(System.nanoTime())
+        .ifPresent(
+            omitted ->
+                LOG.warn(
+                    "rejected a write that would add {} bytes to the prefix '{}', which uses {} of"
+                        + " its {} bytes; delete keys with this prefix, or raise --balsa-prefix-quotas{}",
+                    excess.growth,
+                    TextFormat.escapeBytes(excess.prefix),
+                    excess.used,
+                    excess.quota,
+                    LogLimiter.suffix(omitted)));
+  }
+
+  @Override
+  public void close() {
+    sizes.close();
+  }
+}

@@ -1,0 +1,53 @@
+package io.balsa.kv.request;
+
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ListPacer;
+import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.Permissions;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The components that a member's features share. Immutable; every component is thread-safe.
+ *
+ * @param replica direct access to the Raft node, for its status and for operations that aren't retried. Client requests
+ *     use the router instead
+ */
+public record MemberContext(
+    MemberId self,
+    long clusterId,
+    KvStateMachine state,
+    MemberDirectory members,
+    NodeReplica replica,
+    RequestRouter router,
+    ReadPool reads,
+    ListPacer pacer,
+    ClientMemory memory,
+    PrefixTraffic traffic,
+    Duration electionTimeout) {
+
+  public boolean isLearner() {
+    return members.isLearner(self);
+  }
+
+  /**
+   * Checks a caller against this member's current users and roles, which are up to date after a read barrier.
+   *
+   * @throws io.balsa.kv.api.KvException if authentication is enabled and the caller lacks the root role
+   */
+  public void requireRoot(@Nullable Caller caller) {
+    Permissions.of(state.auth(), caller).requireRoot();
+  }
+
+  /** How long a connection to a peer may be silent. The minimum tolerates pauses under short election timeouts. */
+  public Duration livenessTimeout() {
+    return Duration.ofMillis(Math.max(2_000, 3 * electionTimeout.toMillis()));
+  }
+
+  public boolean hasLeader() {
+    return replica.leader().isPresent();
+  }
+}

@@ -1,0 +1,335 @@
+package io.balsa.kv.request;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.KvResult;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * Passes the services' proposals and read barriers to Raft. Retries a rejected request until its timeout, but never a
+ * proposal with an unknown outcome, because its command may have been applied. Expected failures are
+ * {@link KvException}s. Futures complete on Raft's threads or on the retry thread, so continuations must be short.
+ * Thread-safe; no method blocks.
+ */
+public final class RequestRouter implements AutoCloseable {
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(5);
+  private static final Duration MAX_BACKOFF = Duration.ofMillis(100);
+
+  /** The maximum difference in size between a client's transaction and its events, which a standby cluster receives. */
+  private static final int FOLLOWED_OVERHEAD_BYTES = 32 * 1024;
+
+  private final Replica replica;
+  private final long clusterId;
+  private final MemberId self;
+  private final Limits limits;
+  private final RetrySchedule retries;
+  private final ProposalCounters proposals;
+  private final AdmissionControl admission;
+
+  /**
+   * @param requestBytesMax the maximum size of an encoded command
+   * @param timeout the maximum duration of a request, including retries
+   */
+  public record Limits(int requestBytesMax, Duration timeout) {
+
+    /** Returns etcd's request timeout: 5 s for disk and network, plus two election timeouts to elect a new leader. */
+    public static Limits of(int requestBytesMax, Duration electionTimeout) {
+      return new Limits(
+          requestBytesMax, Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2)));
+    }
+  }
+
+  /** Creates a router without admission control. */
+  public RequestRouter(Replica replica, long clusterId, MemberId self, Limits limits) {
+    this.replica = replica;
+    this.clusterId = clusterId;
+    this.self = self;
+    this.limits = limits;
+    this.retries = new RetrySchedule();
+    this.proposals = new ProposalCounters();
+    this.admission = command -> AdmissionControl.admitted();
+  }
+
+  private RequestRouter(RequestRouter other, AdmissionControl admission) {
+    this.replica = other.replica;
+    this.clusterId = other.clusterId;
+    this.self = other.self;
+    this.limits = other.limits;
+    this.retries = other.retries;
+    this.proposals = other.proposals;
+    this.admission = admission;
+  }
+
+  /** Returns a router that checks each command before proposing it. Closing either router closes both. */
+  public RequestRouter withAdmission(AdmissionControl control) {
+    return new RequestRouter(this, control);
+  }
+
+  /** If a new leader was elected, retries the requests that wait for a leader. Called by one thread at a time. */
+  public void onStatus(NodeStatus status) {
+    if (status.leader().isPresent()) {
+      retries.onLeader(status.term());
+    }
+  }
+
+  /**
+   * Proposes a command and completes with its result once this member has applied it. A client's command must start as
+   * {@link io.balsa.kv.rpc.CallerContext#command}. After a TIMEOUT, the command may still be applied. Fails with
+   * NOT_PROPOSED if this member finds no leader in time.
+   */
+  public CompletableFuture<KvResult> propose(KvCommand.Builder command) {
+    return propose(command, Function.identity());
+  }
+
+  /** Like {@link #propose(KvCommand.Builder)}, but completes with the value of a function of the result. */
+  public <T> CompletableFuture<T> propose(
+      KvCommand.Builder command, Function<KvResult, T> response) {
+    Bytes encoded = CommandCodec.encode(command);
+    int overhead = command.hasFollowedChanges() ? FOLLOWED_OVERHEAD_BYTES : 0;
+    if (encoded.size() > limits.requestBytesMax() + overhead) {
+      return CompletableFuture.failedFuture(KvError.REQUEST_TOO_LARGE.exception());
+    }
+    CompletableFuture<Optional<KvError>> check = admission.check(command);
+    // Nearly all checks are complete, and then need no further future.
+    return check.isDone() && !check.isCompletedExceptionally()
+        ? start(check.join(), encoded, response)
+        : check.thenCompose(refusal -> start(refusal, encoded, response));
+  }
+
+  private <T> CompletableFuture<T> start(
+      Optional<KvError> refusal, Bytes encoded, Function<KvResult, T> response) {
+    if (refusal.isPresent()) {
+      return CompletableFuture.failedFuture(refusal.get().exception());
+    }
+    Proposal<T> proposal = new Proposal<>(encoded, response);
+    proposals.onStart();
+    proposal.run();
+    return proposal;
+  }
+
+  /** Completes when this member's state is recent enough for a linearizable read. */
+  public CompletableFuture<Void> readBarrier() {
+    return readBarrier(KvError.TIMEOUT);
+  }
+
+  /** Returns a barrier for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
+  public CompletableFuture<Void> commandBarrier() {
+    return readBarrier(KvError.NOT_PROPOSED);
+  }
+
+  private CompletableFuture<Void> readBarrier(KvError errorWithoutLeader) {
+    Barrier barrier = new Barrier(errorWithoutLeader);
+    barrier.run();
+    return barrier;
+  }
+
+  /** Returns a response header with the current term. */
+  public ResponseHeader.Builder header(long revision) {
+    return ResponseHeader.newBuilder()
+        .setClusterId(clusterId)
+        .setMemberId(self.value())
+        .setRevision(revision)
+        .setRaftTerm(replica.term());
+  }
+
+  public Replica replica() {
+    return replica;
+  }
+
+  public ProposalCounters proposals() {
+    return proposals;
+  }
+
+  private static boolean needsNewLeader(RejectReason reason) {
+    return switch (reason) {
+      case NO_LEADER, NOT_LEADER, LEADER_CHANGED, LEADERSHIP_TRANSFER -> true;
+      default -> false;
+    };
+  }
+
+  /** Returns the error for the client; empty if the request can be retried. */
+  private static Optional<KvError> errorFor(RejectReason reason) {
+    return switch (reason) {
+      case NO_LEADER, NOT_LEADER, LEADER_CHANGED, LEADERSHIP_TRANSFER, SUPERSEDED, TIMED_OUT ->
+          Optional.empty();
+      case OVERLOADED -> Optional.of(KvError.TOO_MANY_REQUESTS);
+      case TOO_LARGE -> Optional.of(KvError.REQUEST_TOO_LARGE);
+      case NOT_A_MEMBER -> Optional.of(KvError.SERVER_STOPPED);
+      case CHANGE_IN_PROGRESS,
+          MEMBERSHIP_MISMATCH,
+          NOT_CAUGHT_UP,
+          NOTHING_TO_CHANGE,
+          NOT_A_WITNESS,
+          TOO_MANY_WITNESSES ->
+          throw new AssertionError("only membership changes are rejected with " + reason);
+    };
+  }
+
+  /** Makes waiting requests fail within {@link #MAX_BACKOFF}. Must be called before the node is closed. */
+  @Override
+  public void close() {
+    retries.close();
+  }
+
+  /**
+   * A request, including its retries. It is also the future for its result and the callback of each attempt, which saves
+   * several objects per request. At most one attempt is in progress at a time, so the fields need no lock.
+   *
+   * @param <A> the result of an attempt
+   */
+  private abstract class Request<A, T> extends CompletableFuture<T>
+      implements Runnable, BiConsumer<A, Throwable> {
+    private final long startNanos = System.nanoTime();
+    private long backoffNanos = INITIAL_BACKOFF.toNanos();
+
+    /** The newest term for which a leader was known when the latest attempt started. */
+    private long leaderTerm;
+
+    /** The error if this member has no leader at the deadline. */
+    private final KvError errorWithoutLeader;
+
+    Request(KvError errorWithoutLeader) {
+      this.errorWithoutLeader = errorWithoutLeader;
+    }
+
+    abstract CompletableFuture<A> attempt();
+
+    long elapsedNanos() {
+      return System.nanoTime() - startNanos;
+    }
+
+    /** Starts an attempt. */
+    @Override
+    public void run() {
+      if (retries.isClosed()) {
+        fail(KvError.SERVER_STOPPED.exception());
+        return;
+      }
+      leaderTerm = retries.leaderTerm();
+      var unused = attempt().whenComplete(this);
+    }
+
+    void onRejected(RejectReason reason) {
+      Optional<KvError> error = errorFor(reason);
+      if (error.isPresent()) {
+        fail(error.get().exception());
+        return;
+      }
+      boolean needsNewLeader = needsNewLeader(reason);
+      long pauseNanos =
+          Math.min(
+              needsNewLeader ? MAX_BACKOFF.toNanos() : backoffNanos,
+              limits.timeout().toNanos() - elapsedNanos());
+      if (pauseNanos <= 0) {
+        fail((reason == RejectReason.NO_LEADER ? errorWithoutLeader : KvError.TIMEOUT).exception());
+        return;
+      }
+      try {
+        if (needsNewLeader) {
+          retries.onNewLeader(leaderTerm, pauseNanos, this);
+        } else {
+          backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
+          retries.schedule(pauseNanos, this);
+        }
+      } catch (RejectedExecutionException closing) {
+        fail(KvError.SERVER_STOPPED.exception());
+      }
+    }
+
+    void onFailure(Throwable failure) {
+      Throwable cause = KvException.unwrap(failure);
+      fail(cause instanceof NodeStoppedException ? KvError.SERVER_STOPPED.exception() : cause);
+    }
+
+    void fail(Throwable cause) {
+      completeExceptionally(cause);
+    }
+  }
+
+  private final class Proposal<T> extends Request<Outcome<KvResult>, T> {
+    private final Bytes command;
+    private final Function<KvResult, T> response;
+
+    Proposal(Bytes command, Function<KvResult, T> response) {
+      super(KvError.NOT_PROPOSED);
+      this.command = command;
+      this.response = response;
+    }
+
+    @Override
+    CompletableFuture<Outcome<KvResult>> attempt() {
+      return replica.propose(command);
+    }
+
+    @Override
+    public void accept(Outcome<KvResult> outcome, Throwable failure) {
+      if (failure != null) {
+        onFailure(failure);
+      } else if (outcome instanceof Outcome.Committed<KvResult> committed) {
+        onCommitted(committed.result());
+      } else if (outcome instanceof Outcome.Rejected<KvResult> rejected) {
+        onRejected(rejected.reason());
+      } else {
+        fail(KvError.TIMEOUT.exception());
+      }
+    }
+
+    private void onCommitted(KvResult result) {
+      Failpoints.at(KvFailpoint.ANSWER_BEFORE);
+      proposals.onCommitted(elapsedNanos());
+      T value;
+      try {
+        value = response.apply(result);
+      } catch (RuntimeException | Error e) {
+        completeExceptionally(e);
+        return;
+      }
+      complete(value);
+    }
+
+    @Override
+    void fail(Throwable cause) {
+      proposals.onFailed();
+      super.fail(cause);
+    }
+  }
+
+  private final class Barrier extends Request<Long, Void> {
+    Barrier(KvError errorWithoutLeader) {
+      super(errorWithoutLeader);
+    }
+
+    @Override
+    CompletableFuture<Long> attempt() {
+      return replica.readBarrier();
+    }
+
+    @Override
+    public void accept(Long index, Throwable failure) {
+      if (failure == null) {
+        complete(null);
+      } else if (KvException.unwrap(failure) instanceof ReadFailedException rejected) {
+        onRejected(rejected.reason());
+      } else {
+        onFailure(failure);
+      }
+    }
+  }
+}

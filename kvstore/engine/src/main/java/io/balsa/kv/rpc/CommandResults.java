@@ -1,0 +1,25 @@
+package io.balsa.kv.rpc;
+
+import io.balsa.kv.state.KvResult;
+import io.grpc.Status;
+
+/** Extracts the response from the result of a command. */
+public final class CommandResults {
+
+  private CommandResults() {}
+
+  /** @throws io.balsa.kv.api.KvException if the command had no effect */
+  public static <T> T of(KvResult result, Class<T> responseType) {
+    if (result instanceof KvResult.Ok ok) {
+      return responseType.cast(ok.response());
+    }
+    if (result instanceof KvResult.Failed failed) {
+      throw failed.error().exception();
+    }
+    throw Status.RESOURCE_EXHAUSTED
+        .withDescription(
+            "etcdserver: the request was applied, but its response doesn't fit into the"
+                + " memory of this member; read fewer keys in a transaction that writes")
+        .asRuntimeException();
+  }
+}

@@ -1,0 +1,574 @@
+package io.balsa.kv.state;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.model.UnknownCommandException;
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.AlarmResponse;
+import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.proto.CompactionRequest;
+import io.balsa.kv.proto.CompactionResponse;
+import io.balsa.kv.proto.DowngradeInfo;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseGrantResponse;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.LeaseRevokeResponse;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.proto.command.CommandDone;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.FollowedRevision;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseExpire;
+import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.SeenLease;
+import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.proto.command.TicketClaim;
+import io.balsa.kv.proto.command.TokenIssue;
+import io.balsa.kv.proto.etcd.Lease;
+import io.balsa.kv.state.auth.AuthCommands;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.AuthTable;
+import io.balsa.kv.state.auth.CommandAuthorizer;
+import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.mvcc.MvccWriter;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.range.KeyCounter;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.AlarmTable;
+import io.balsa.kv.state.rows.Alarms;
+import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.VersionRow;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.kv.state.txn.TxnEvaluator;
+import io.balsa.kv.state.txn.TxnWriter;
+import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+
+/**
+ * Applies a batch of commands and collects its writes, results and notifications. Each command takes effect completely
+ * or not at all. Confined to the apply thread.
+ */
+final class CommandBatch {
+  /** The multiplier of the state hash. It is odd, so that the multiplication is invertible and loses no information. */
+  private static final long HASH_FACTOR = 0x9e3779b97f4a7c15L;
+
+  private static final long LEASE_TTL_SECONDS_MAX = 9_000_000_000L;
+
+  private final BatchOverlay rows;
+  private final EntryId appliedBefore;
+  private final List<KvResult> results = new ArrayList<>();
+  private final List<RevisionEvents> revisions = new ArrayList<>();
+  private final List<Consumer<ApplyListener>> notifications = new ArrayList<>();
+  private long eventBytes;
+  private long puts;
+  private long deletes;
+  private EntryId entry;
+
+  /** Grows by one with each command that changes keys; an expiry command adds one revision per lease with keys. */
+  private long revision;
+
+  private long compacted;
+
+  /** The hash of the effects of all commands so far. */
+  private long hash;
+
+  private final SortedMap<Long, Long> stateHashes = new TreeMap<>();
+  private final CRC32C crc = new CRC32C();
+
+  /** Only updated when the current command can no longer fail, because a rollback doesn't restore this field. */
+  private Alarms alarms;
+
+  /** The users and roles against which the next command is authorized. */
+  private AuthState auth;
+
+  private final long compactedBefore;
+  private final long revisionBefore;
+
+  /** Counts keys in the state before this batch. */
+  private final KeyCounter countBefore;
+
+  private final long bytesMax;
+  private final ResultMemory responseMemory;
+  private boolean isResponseDropped;
+
+  /**
+   * @param published the state before this batch
+   * @param responseMemory the memory that may be used for the responses to clients
+   * @param bytesMax the memory for writes and events; the batch is full at half of it, which leaves room for a command
+   */
+  CommandBatch(
+      BatchOverlay rows,
+      PublishedState published,
+      Alarms alarms,
+      ResultMemory responseMemory,
+      long bytesMax) {
+    AppliedStateRow before = published.state();
+    this.countBefore = KeyCounter.of(published.reader(), published.rangeCache());
+    this.responseMemory = responseMemory;
+    this.bytesMax = bytesMax;
+    this.rows = rows;
+    this.appliedBefore = before.applied();
+    this.entry = before.applied();
+    this.revision = before.revision();
+    this.compacted = before.compacted();
+    this.hash = before.hash();
+    this.alarms = alarms;
+    this.auth = published.auth();
+    this.compactedBefore = compacted;
+    this.revisionBefore = revision;
+  }
+
+  /** @throws UnknownCommandException if this version can't decode the command; the node must stop */
+  void apply(Entry command) {
+    Invariant.check(
+        command.index() > entry.index(),
+        "entry %s can't be applied after entry %s",
+        command.id(),
+        entry);
+    recordHash(command.index());
+    entry = command.id();
+    crc.reset();
+    isResponseDropped = false;
+    int notificationsBefore = notifications.size();
+    try {
+      KvCommand decoded = CommandCodec.decode(command.payload());
+      if (auth.enabled()) {
+        CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.keys(rows, lease));
+      }
+      Message response = dispatch(decoded);
+      rows.commit(crc);
+      results.add(isResponseDropped ? new KvResult.ResponseDropped() : new KvResult.Ok(response));
+    } catch (KvException refusal) {
+      rows.rollBack();
+      notifications.subList(notificationsBefore, notifications.size()).clear();
+      results.add(new KvResult.Failed(refusal.error()));
+    }
+    // A rejected command also changes the hash, in the same way as a command without writes.
+    hash = (Long.rotateLeft(hash, 7) ^ crc.getValue() ^ command.index()) * HASH_FACTOR;
+  }
+
+  private void recordHash(long index) {
+    long mark = index - index % StateHashTrail.INTERVAL;
+    if (mark > entry.index()) {
+      stateHashes.put(mark, hash);
+    }
+  }
+
+  /** The hashes that this batch adds to the {@link StateHashTrail}. */
+  SortedMap<Long, Long> stateHashes() {
+    return stateHashes;
+  }
+
+  boolean isFull() {
+    return rows.bytes() + eventBytes >= bytesMax / 2;
+  }
+
+  EntryId entry() {
+    return entry;
+  }
+
+  /** Adds the {@link AppliedStateRow} of the new state and returns all writes of the batch. */
+  StoreWrites finish(EntryId through) {
+    Invariant.check(
+        through.index() >= entry.index() && through.index() >= appliedBefore.index(),
+        "a batch that must end at entry %s contains entry %s",
+        through,
+        entry);
+    entry = through;
+    rows.put(Tables.STATE, newState().encode());
+    return rows.writes();
+  }
+
+  AppliedStateRow newState() {
+    return new AppliedStateRow(entry, revision, compacted, hash);
+  }
+
+  Alarms alarms() {
+    return alarms;
+  }
+
+  AuthState auth() {
+    return auth;
+  }
+
+  List<KvResult> results() {
+    return results;
+  }
+
+  boolean hasCompacted() {
+    return compacted != compactedBefore;
+  }
+
+  boolean hasChangedKeys() {
+    return revision != revisionBefore;
+  }
+
+  /** The new revisions, without those that are too large to keep in memory. */
+  List<RevisionEvents> revisions() {
+    return revisions;
+  }
+
+  /** All notifications except the new revisions, in log order. */
+  List<Consumer<ApplyListener>> notifications() {
+    return notifications;
+  }
+
+  private Message dispatch(KvCommand command) {
+    Optional<KvError> refusal = alarms.refusal(command);
+    if (refusal.isPresent()) {
+      throw refusal.get().exception();
+    }
+    return switch (command.getBodyCase()) {
+      case PUT, DELETE_RANGE, TXN -> applyKeyCommand(command);
+      case COMPACTION -> compact(command.getCompaction());
+      case AUTO_COMPACTION -> compact(command.getAutoCompaction());
+      case LEASE_GRANT -> grant(command.getLeaseGrant());
+      case LEASE_REVOKE -> revoke(command.getLeaseRevoke());
+      case LEASE_EXPIRE -> expire(command.getLeaseExpire());
+      case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint());
+      case MEMBER_REMOVED -> clearAlarmsOf(command.getMemberRemoved().getId());
+      case ALARM -> applyAlarm(command.getAlarm());
+      case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
+      case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
+      case DOWNGRADE -> applyDowngrade(command.getDowngrade());
+      case AUTH_ENABLE,
+          AUTH_DISABLE,
+          USER_ADD,
+          USER_DELETE,
+          USER_CHANGE_PASSWORD,
+          USER_GRANT_ROLE,
+          USER_REVOKE_ROLE,
+          ROLE_ADD,
+          ROLE_DELETE,
+          ROLE_GRANT_PERMISSION,
+          ROLE_REVOKE_PERMISSION ->
+          applyAuthChange(command);
+      case TOKEN_ISSUE -> issueToken(command.getTokenIssue());
+      case FOLLOWED_CHANGES -> follow(command.getFollowedChanges());
+      case BODY_NOT_SET -> throw new UnknownCommandException("the command has no body");
+    };
+  }
+
+  /** Applies changes of the cluster that this standby cluster follows. */
+  private Message follow(FollowedChanges changes) {
+    checkFollowed(changes);
+    if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
+      AuthState newState = AuthState.of(changes.getAuth());
+      AuthTable.store(rows, auth, newState);
+      auth = newState;
+    }
+    for (Lease lease : changes.getGrantedLeasesList()) {
+      startLease(lease.getID(), lease.getTTL());
+    }
+    for (FollowedRevision next : changes.getRevisionsList()) {
+      if (next.getRevision() == revision + 1) {
+        MvccWriter writer = writer();
+        for (int sub = 0; sub < next.getEventsCount(); sub++) {
+          Event event = next.getEvents(sub);
+          writer.replay(sub, event.getType() == Event.EventType.DELETE, event.getKv());
+        }
+        adoptChanges(writer);
+      }
+    }
+    for (long id : changes.getRevokedLeasesList()) {
+      if (LeaseTable.exists(rows, id) && LeaseTable.keys(rows, id).isEmpty()) {
+        removeLease(id);
+      }
+    }
+    if (changes.getCompacted() > Math.max(0, compacted)) {
+      compacted = changes.getCompacted();
+      notifications.add(listener -> listener.onCompacted(changes.getCompacted()));
+    }
+    if (changes.getPromoteAt() != 0) {
+      promote();
+    }
+    return emptyResponse();
+  }
+
+  /** Rejects the whole command if a revision is missing. */
+  private void checkFollowed(FollowedChanges changes) {
+    if (!alarms.isStandby()) {
+      throw KvError.NOT_STANDBY.exception();
+    }
+    long last = revision;
+    for (FollowedRevision next : changes.getRevisionsList()) {
+      if (next.getRevision() > last + 1 || next.getEventsCount() == 0) {
+        throw KvError.FUTURE_REVISION.exception();
+      }
+      last = Math.max(last, next.getRevision());
+    }
+    if (changes.getCompacted() > last
+        || (changes.getPromoteAt() != 0 && changes.getPromoteAt() != last)) {
+      throw KvError.FUTURE_REVISION.exception();
+    }
+  }
+
+  /** Ends the standby mode. All leases start again with their full TTL, because their renewals weren't followed. */
+  private void promote() {
+    rows.delete(Tables.STANDBY);
+    alarms = alarms.withStandby(false);
+    for (LeaseRecord lease : LeaseTable.all(rows, ResultMemory.UNLIMITED, 0)) {
+      startLease(lease.id(), lease.grantedTtlSeconds());
+    }
+  }
+
+  private Message applyKeyCommand(KvCommand command) {
+    MvccReader before = MvccReader.applying(rows, revision, compacted);
+    MvccWriter writer = writer();
+    TxnWriter ops = new TxnWriter(writer, this::countKeys, responseMemory);
+    Message response =
+        switch (command.getBodyCase()) {
+          case PUT -> ops.checkAndPut(command.getPut(), before);
+          case DELETE_RANGE -> ops.checkAndDelete(command.getDeleteRange());
+          default -> new TxnEvaluator(ops).evaluate(txnAfterClaim(command, before), before);
+        };
+    adoptChanges(writer);
+    isResponseDropped = ops.isResponseDropped();
+    return response;
+  }
+
+  /** Applies the command's {@link TicketClaim}, if any. Returns an empty transaction if the key must be kept. */
+  private TxnRequest txnAfterClaim(KvCommand command, MvccReader before) {
+    if (!command.hasTicketClaim()) {
+      return command.getTxn();
+    }
+    TicketClaim claim = command.getTicketClaim();
+    if (claim.getWithdrawnFrom() == 0) {
+      LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), 1);
+      return command.getTxn();
+    }
+    VersionRow ticket = before.latest(claim.getKey());
+    boolean isUnclaimed =
+        ticket != null
+            && ticket.create() == claim.getWithdrawnFrom()
+            && LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), -1) == 0;
+    return isUnclaimed ? command.getTxn() : TxnRequest.getDefaultInstance();
+  }
+
+  /** Counts the current keys of a range, including the changes of this batch. */
+  private long countKeys(ByteString key, ByteString end, ResultMemory memory) {
+    Span span = Tables.latest(key, end);
+    return countBefore.count(key, end, memory) + rows.rowsAdded(span.fromKey(), span.toKey());
+  }
+
+  private MvccWriter writer() {
+    return new MvccWriter(rows, revision, compacted, bytesMax - eventBytes);
+  }
+
+  /** Adds the writes of this batch. */
+  WriteCounts addTo(WriteCounts before) {
+    return new WriteCounts(before.puts() + puts, before.deletes() + deletes);
+  }
+
+  /** Turns the changes of a command into the next revision. Called when the command can no longer fail. */
+  private void adoptChanges(MvccWriter writer) {
+    if (!writer.hasChanged()) {
+      return;
+    }
+    revision = writer.revision();
+    eventBytes += writer.eventBytes();
+    puts += writer.puts();
+    deletes += writer.deletes();
+    if (writer.hasEvents()) {
+      revisions.add(writer.events());
+    }
+  }
+
+  private Message compact(CompactionRequest request) {
+    long target = request.getRevision();
+    if (target <= compacted) {
+      throw KvError.COMPACTED.exception();
+    }
+    if (target > revision) {
+      throw KvError.FUTURE_REVISION.exception();
+    }
+    compacted = target;
+    notifications.add(listener -> listener.onCompacted(target));
+    return CompactionResponse.newBuilder().setHeader(header()).build();
+  }
+
+  private Message grant(LeaseGrantRequest request) {
+    long id = request.getID();
+    if (id == 0) {
+      throw KvError.LEASE_NOT_FOUND.exception();
+    }
+    if (request.getTTL() > LEASE_TTL_SECONDS_MAX) {
+      throw KvError.LEASE_TTL_TOO_LARGE.exception();
+    }
+    if (LeaseTable.exists(rows, id)) {
+      throw KvError.LEASE_EXISTS.exception();
+    }
+    startLease(id, request.getTTL());
+    return LeaseGrantResponse.newBuilder()
+        .setHeader(header())
+        .setID(id)
+        .setTTL(request.getTTL())
+        .build();
+  }
+
+  /** Begins a new incarnation of a lease. */
+  private void startLease(long id, long ttlSeconds) {
+    LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, entry.index());
+    boolean replaces = LeaseTable.exists(rows, id);
+    LeaseTable.store(rows, lease);
+    notifications.add(listener -> listener.onLeaseGranted(lease, replaces));
+  }
+
+  private Message revoke(LeaseRevokeRequest request) {
+    if (!LeaseTable.exists(rows, request.getID())) {
+      throw KvError.LEASE_NOT_FOUND.exception();
+    }
+    removeLease(request.getID());
+    return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
+  }
+
+  private Message expire(LeaseExpire request) {
+    for (SeenLease seen : request.getLeasesList()) {
+      findUnchanged(seen, request.getTerm()).ifPresent(lease -> removeLease(lease.id()));
+    }
+    return emptyResponse();
+  }
+
+  /** Returns the lease that the leader of a term has seen; empty if the term or the lease's incarnation has ended. */
+  private Optional<LeaseRecord> findUnchanged(SeenLease seen, long term) {
+    return Optional.ofNullable(LeaseTable.find(rows, seen.getId()))
+        .filter(lease -> term == entry.term() && lease.grantIndex() == seen.getGrantIndex());
+  }
+
+  /** Removes a lease and deletes its keys in key order, as one revision. */
+  private void removeLease(long id) {
+    List<ByteString> keys = LeaseTable.keys(rows, id);
+    MvccWriter writer = writer();
+    long deleted = writer.deleteAll(keys, null);
+    Invariant.check(deleted == keys.size(), "lease %x has keys that don't exist", id);
+    LeaseTable.remove(rows, id);
+    adoptChanges(writer);
+    notifications.add(listener -> listener.onLeaseRevoked(id));
+  }
+
+  private Message checkpoint(LeaseRemainders request) {
+    for (SeenLease seen : request.getLeasesList()) {
+      LeaseRecord lease = findUnchanged(seen, request.getTerm()).orElse(null);
+      if (lease != null) {
+        long remaining = seen.getRemainingTtl();
+        LeaseTable.store(
+            rows,
+            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), remaining, lease.grantIndex()));
+        notifications.add(listener -> listener.onLeaseCheckpointed(lease.id(), remaining));
+      }
+    }
+    return emptyResponse();
+  }
+
+  private Message clearAlarmsOf(long member) {
+    alarms.active().stream().filter(alarm -> alarm.memberId() == member).forEach(this::clear);
+    return emptyResponse();
+  }
+
+  /** The response contains no alarm if the type isn't supported, or if the alarm to deactivate isn't active. */
+  private Message applyAlarm(AlarmRequest request) {
+    AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(header());
+    Alarm alarm = new Alarm(request.getMemberID(), request.getAlarm(), Alarm.RaisedBy.OPERATOR);
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && alarm.isSupported()) {
+      raise(alarm);
+      response.addAlarms(alarm.toMember());
+    } else if (request.getAction() == AlarmRequest.AlarmAction.DEACTIVATE
+        && alarms.find(alarm.memberId(), alarm.type()).isPresent()) {
+      clear(alarm);
+      response.addAlarms(alarm.toMember());
+    }
+    return response.build();
+  }
+
+  private Message applySpaceReport(SpaceReport report) {
+    Alarm alarm = new Alarm(report.getMemberId(), AlarmType.NOSPACE, Alarm.RaisedBy.MEMBER);
+    Optional<Alarm> active = alarms.find(alarm.memberId(), alarm.type());
+    if (report.getFull()) {
+      raise(alarm);
+    } else if (active.isPresent() && active.get().raisedBy() == Alarm.RaisedBy.MEMBER) {
+      clear(alarm);
+    }
+    return emptyResponse();
+  }
+
+  /** Changes users and roles. This creates no revision, because revisions count only changes of keys. */
+  private Message applyAuthChange(KvCommand command) {
+    AuthState newState = AuthCommands.of(command, auth);
+    if (newState != auth) {
+      AuthTable.store(rows, auth, newState);
+      auth = newState;
+    }
+    return emptyResponse();
+  }
+
+  private void raise(Alarm alarm) {
+    if (alarms.find(alarm.memberId(), alarm.type()).isEmpty()) {
+      AlarmTable.store(rows, alarm);
+      alarms = alarms.with(alarm);
+    }
+  }
+
+  private void clear(Alarm alarm) {
+    AlarmTable.remove(rows, alarm);
+    alarms = alarms.without(alarm);
+  }
+
+  /** If two members enable a downgrade concurrently, the second one is rejected. */
+  private Message applyDowngrade(DowngradeInfo request) {
+    if (request.getEnabled()) {
+      if (rows.get(Tables.DOWNGRADE) != null) {
+        throw KvError.DOWNGRADE_IN_PROGRESS.exception();
+      }
+      rows.put(Tables.DOWNGRADE, request.toByteArray());
+    } else {
+      rows.delete(Tables.DOWNGRADE);
+    }
+    return emptyResponse();
+  }
+
+  /** Reports a new token to the listeners. Each member keeps tokens in memory and expires them by its own clock. */
+  private Message issueToken(TokenIssue token) {
+    if (!auth.enabled()) {
+      throw KvError.AUTH_NOT_ENABLED.exception();
+    }
+    Caller caller =
+        Caller.newBuilder()
+            .setUser(token.getUser())
+            .setAuthRevision(token.getAuthRevision())
+            .build();
+    if (!auth.trusts(caller)) {
+      throw KvError.AUTH_FAILED.exception();
+    }
+    notifications.add(listener -> listener.onTokenIssued(token));
+    return emptyResponse();
+  }
+
+  private Message emptyResponse() {
+    return CommandDone.newBuilder().setHeader(header()).build();
+  }
+
+  private ResponseHeader header() {
+    return ResponseHeader.newBuilder().setRevision(revision).build();
+  }
+}

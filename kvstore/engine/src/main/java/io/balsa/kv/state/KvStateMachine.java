@@ -1,0 +1,498 @@
+package io.balsa.kv.state;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.model.MemoryPlan.Part;
+import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.proto.DowngradeInfo;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.AuthTable;
+import io.balsa.kv.state.history.CompactionThread;
+import io.balsa.kv.state.history.Compactor;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.history.HashKv;
+import io.balsa.kv.state.history.HistoryReader;
+import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.history.RecentEvents;
+import io.balsa.kv.state.history.StateHash;
+import io.balsa.kv.state.history.StatePublisher;
+import io.balsa.kv.state.range.RangeCache;
+import io.balsa.kv.state.rows.AlarmTable;
+import io.balsa.kv.state.rows.Alarms;
+import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.VersionCache;
+import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.RocksSettings;
+import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.StoreBackup;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.Snapshot;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated key-value state machine: MVCC keys, leases, alarms, users and roles.
+ *
+ * <p>Only the apply thread may call the methods of {@link DurableStateMachine}, except {@link #flush}. All other
+ * methods may be called on any thread. They read the applied state and throw
+ * {@link io.balsa.raft.model.NodeStoppedException} after {@link #close}. A {@link StorageException} means that the
+ * store has failed and the node must stop.
+ */
+public final class KvStateMachine implements DurableStateMachine<KvResult>, AutoCloseable {
+  private final OrderedStore store;
+  private final StatePublisher publisher;
+  private final Compactor compactor;
+  private final @Nullable CompactionThread compactionThread;
+  private final EventSource events;
+  private final LeaseView leases;
+  private final StateHashTrail stateHashes = new StateHashTrail();
+
+  /** Held by the apply thread while the store may contain more than the published state. */
+  private final Object unpublishedWrite = new Object();
+
+  /** Replaced by the apply thread when a snapshot is restored or a write has failed. */
+  private VersionCache versionCache;
+
+  private final KvStateConfig config;
+
+  /** Replaced by the apply thread when a snapshot is restored. */
+  private RangeCache rangeCache;
+
+  private final ApplyListeners listeners = new ApplyListeners();
+  private final RecentEvents recentEvents;
+
+  /** The alarms of the published state. Written by the apply thread. */
+  private volatile Alarms alarms = Alarms.NONE;
+
+  /** Written by the apply thread. */
+  private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
+
+  private volatile Supplier<ResultMemory> responseMemory;
+  private volatile ApplyTimer applyTimer = (commands, through, nanos) -> {};
+
+  private KvStateMachine(OrderedStore store, StatePublisher publisher, KvStateConfig config) {
+    this.store = store;
+    this.publisher = publisher;
+    this.config = config;
+    this.recentEvents = new RecentEvents(config.memory().bytes(Part.RECENT_EVENTS));
+    this.responseMemory = () -> ResultMemory.of(config.memory().bytes(Part.RESPONSES));
+    this.events = new HistoryReader(publisher);
+    this.leases = new LeaseView(publisher, () -> alarms.isStandby());
+    publishStored();
+    this.compactor = new Compactor(store, publisher, recentEvents, config.compaction());
+    this.compactionThread =
+        config.backgroundCompaction()
+            ? new CompactionThread(compactor, config.compaction().pause())
+            : null;
+    wakeCompaction();
+  }
+
+  /**
+   * Opens the state in a directory. Creates the directory if it doesn't exist.
+   *
+   * @throws StorageException if the directory is unusable, damaged, or in use
+   */
+  public static KvStateMachine open(Path dir, KvStateConfig config) {
+    RocksSettings settings = config.storeSettings();
+    return on(RocksStore.open(dir, settings), config);
+  }
+
+  /**
+   * Opens the state in a store that is already open, and takes ownership of the store.
+   *
+   * @throws StorageException if another version of Balsa wrote the rows in a format that this version can't read
+   */
+  public static KvStateMachine on(OrderedStore store, KvStateConfig config) {
+    StatePublisher publisher = new StatePublisher();
+    try {
+      return new KvStateMachine(store, publisher, config);
+    } catch (RuntimeException e) {
+      // Close the publisher first, because its snapshot keeps the store open.
+      publisher.close();
+      store.close();
+      throw e;
+    }
+  }
+
+  private void publishStored() {
+    StoreSnapshot snapshot = store.snapshot();
+    try {
+      alarms = AlarmTable.all(snapshot);
+      AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
+      rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
+      versionCache = new VersionCache(config.memory());
+      recentEvents.restartAfter(state.revision());
+      publish(snapshot, state, AuthTable.load(snapshot));
+    } catch (RuntimeException e) {
+      snapshot.close();
+      throw e;
+    }
+  }
+
+  private void publish(StoreSnapshot snapshot, AppliedStateRow state, AuthState auth) {
+    publisher.publish(new PublishedState(snapshot, state, auth, versionCache, rangeCache));
+  }
+
+  /** Adds a listener for all commands applied from now on. Listeners are notified in the order of their addition. */
+  public void addListener(ApplyListener listener) {
+    listeners.add(listener);
+  }
+
+  /** Drops command responses that exceed the given memory. The apply thread calls the supplier for each batch. */
+  public void limitResponses(Supplier<ResultMemory> memory) {
+    responseMemory = memory;
+  }
+
+  /** A future that fails when a read detects damaged rows. The member must then stop. Never completes otherwise. */
+  public CompletableFuture<Void> damaged() {
+    return store.damaged();
+  }
+
+  /** Passes the duration of each further write to the store, in nanoseconds, to a listener, which must not block. */
+  public void onStoreWritten(LongConsumer nanos) {
+    store.onWritten(nanos);
+  }
+
+  /** Receives the duration of each call in which Raft has applied commands. Called on the apply thread. */
+  public interface ApplyTimer {
+    void onApplied(List<Entry> commands, EntryId through, long nanos);
+  }
+
+  public void setApplyTimer(ApplyTimer timer) {
+    applyTimer = timer;
+  }
+
+  public ReadView view() {
+    PublishedState now = publisher.retain();
+    return new SnapshotReadView(now, now.reader());
+  }
+
+  /**
+   * Like {@link #view}, but for reads of single keys on threads that must not wait for the disk. Such a read throws a
+   * {@link io.balsa.kv.state.store.DiskReadException} if its key isn't in memory.
+   */
+  public ReadView memoryView() {
+    PublishedState now = publisher.retain();
+    return new SnapshotReadView(now, now.memoryReader());
+  }
+
+  /** Returns the newest state for reading its rows. The caller must close its snapshot. */
+  public PublishedState retain() {
+    return publisher.retain();
+  }
+
+  public EventSource events() {
+    return events;
+  }
+
+  public LeaseView leases() {
+    return leases;
+  }
+
+  /** The active alarms. This method is cheap enough to be called for every write. */
+  public Alarms alarms() {
+    return alarms;
+  }
+
+  public WriteCounts writeCounts() {
+    return writeCounts;
+  }
+
+  /** The most recent state hashes by log index; see {@link StateHashTrail}. */
+  public NavigableMap<Long, Long> stateHashes() {
+    return stateHashes.hashes();
+  }
+
+  /** The downgrade in progress; the default instance if there is none. */
+  public DowngradeInfo downgrade() {
+    return publisher.read(now -> downgrade(now.snapshot()));
+  }
+
+  private static DowngradeInfo downgrade(OrderedReader rows) {
+    byte[] row = rows.get(Tables.DOWNGRADE);
+    try {
+      return row == null ? DowngradeInfo.getDefaultInstance() : DowngradeInfo.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new DataCorruptionException("the downgrade row is damaged", e);
+    }
+  }
+
+  public AuthState auth() {
+    return publisher.auth();
+  }
+
+  /** The size of the store on disk and in memtables, in bytes; never 0. */
+  public long dbSize() {
+    return store.sizeBytes();
+  }
+
+  /** An estimate of {@link #dbSize} without the space that {@link #reclaimSpace} could free; never 0. */
+  public long dbSizeInUse() {
+    return store.liveBytes();
+  }
+
+  public CacheSizes cacheSizes() {
+    return publisher.read(
+        now ->
+            new CacheSizes(
+                store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
+  }
+
+  /**
+   * Frees the disk space of deleted rows by rewriting the files. Blocks, while reads and writes continue. Throws
+   * {@link io.balsa.raft.model.NodeStoppedException} if the state machine is closed before the method has finished.
+   */
+  public void reclaimSpace() {
+    // The published snapshot may be older than the last compaction. It would then prevent the store
+    // from freeing the removed rows.
+    publisher.refresh(store::snapshot);
+    Failpoints.at(KvFailpoint.RECLAIM_BEFORE);
+    store.reclaim();
+  }
+
+  /**
+   * Creates a backup that contains all commands applied before the call, and possibly some applied during the call.
+   * When the method returns, {@link #auth} is at least as new as the backup. Blocks on disk I/O. Several backups may be open at the same time.
+   */
+  public StoreBackup backup() {
+    StoreBackup backup = store.backup();
+    synchronized (unpublishedWrite) {
+      return backup;
+    }
+  }
+
+  /**
+   * Returns the checksum of all keys and values up to a revision; 0 means the current one. Slow: reads all history.
+   *
+   * @throws io.balsa.kv.api.KvException for a future or compacted revision
+   */
+  public HashKv hashKv(long revision) {
+    return publisher.read(now -> StateHash.of(now, revision));
+  }
+
+  /**
+   * Returns the checksum at a compacted revision, as it was before the compaction. Empty unless the revision is one of
+   * the last ten that were compacted since the start. Each call enables these checksums for the next ten compactions,
+   * which then scan the complete history.
+   */
+  public Optional<HashKv> hashBeforeCompaction(long revision) {
+    return compactor.hashAt(revision);
+  }
+
+  /** Returns a checksum of every row, including history that other members may have removed. Slow. */
+  public int hashOfRows() {
+    return publisher.read(now -> StateHash.ofRows(now.snapshot()));
+  }
+
+  /**
+   * Returns a future that completes when the history before a compacted revision is removed. If a compaction step
+   * fails, the future fails with the cause, and the step is retried. If the state machine is closed first, the future
+   * fails with {@link io.balsa.raft.model.NodeStoppedException}. The future completes on the compaction thread, so
+   * callbacks must not block.
+   */
+  public CompletableFuture<Void> compactionDone(long revision) {
+    return compactor.whenRemoved(revision);
+  }
+
+  /** Removes a batch of history and returns whether more remains. Only needed without background compaction. */
+  public boolean compactStep() {
+    return compactor.step();
+  }
+
+  /** Reads arbitrary rows of the published state. */
+  <T> T readRows(BiFunction<OrderedReader, AppliedStateRow, T> reader) {
+    return publisher.read(now -> reader.apply(now.snapshot(), now.state()));
+  }
+
+  private void wakeCompaction() {
+    if (compactionThread != null) {
+      compactionThread.wake();
+    }
+  }
+
+  @Override
+  public EntryId lastApplied() {
+    return publisher.state().applied();
+  }
+
+  @Override
+  public KvResult apply(EntryId id, Bytes command) {
+    return applyAll(List.of(Entry.command(id, command)), id).get(0);
+  }
+
+  /**
+   * Applies the commands in batches of bounded size. Each batch becomes visible as a whole.
+   *
+   * @throws StorageException.Retryable if the disk is full. The commands without a result haven't been applied
+   */
+  @Override
+  public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
+    long start = System.nanoTime();
+    applyInBatches(commands, through, results::add);
+    applyTimer.onApplied(commands, through, System.nanoTime() - start);
+  }
+
+  public List<KvResult> applyAll(List<Entry> commands, EntryId through) {
+    List<KvResult> results = new ArrayList<>(commands.size());
+    applyInBatches(commands, through, results::add);
+    return results;
+  }
+
+  private void applyInBatches(List<Entry> commands, EntryId through, Consumer<KvResult> results) {
+    ResultMemory memory = responseMemory.get();
+    List<Entry> remaining = commands;
+    do {
+      List<Entry> next = remaining;
+      CommandBatch batch;
+      synchronized (unpublishedWrite) {
+        batch = publisher.read(now -> applyBatch(now, next, through, memory));
+        publish(store.snapshot(), batch.newState(), batch.auth());
+      }
+      stateHashes.add(batch.stateHashes());
+      Failpoints.at(KvFailpoint.STATE_AFTER_PUBLISH);
+      notifyListeners(batch);
+      // Set after the notifications, which restart the TTLs of leases when a standby is promoted.
+      alarms = batch.alarms();
+      batch.results().forEach(results);
+      remaining = next.subList(batch.results().size(), next.size());
+    } while (!remaining.isEmpty());
+  }
+
+  /** Applies commands to the published state until the batch is full, and writes the changes to the store. */
+  private CommandBatch applyBatch(
+      PublishedState now, List<Entry> commands, EntryId through, ResultMemory memory) {
+    long bytesMax = config.memory().bytes(Part.APPLY_BATCH);
+    CommandBatch batch =
+        new CommandBatch(
+            new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory, bytesMax);
+    int applied = 0;
+    while (applied < commands.size() && !batch.isFull()) {
+      batch.apply(commands.get(applied++));
+    }
+    StoreWrites writes = batch.finish(applied == commands.size() ? through : batch.entry());
+    Failpoints.at(KvFailpoint.STATE_BEFORE_WRITE);
+    try {
+      store.write(writes);
+    } catch (StorageException.Retryable e) {
+      // The cache already contains the versions of this batch.
+      versionCache = new VersionCache(config.memory());
+      throw e;
+    }
+    Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);
+    recentEvents.add(writes);
+    Span latest = Tables.allLatest();
+    rangeCache.onWritten(
+        writes.between(latest.fromKey(), latest.toKey(), Direction.UP),
+        now.state().revision(),
+        batch.newState().revision());
+    return batch;
+  }
+
+  private void notifyListeners(CommandBatch batch) {
+    writeCounts = batch.addTo(writeCounts);
+    for (Consumer<ApplyListener> notification : batch.notifications()) {
+      notification.accept(listeners);
+    }
+    if (batch.hasChangedKeys()) {
+      listeners.onApplied(batch.revisions(), batch.newState().revision());
+    }
+    if (batch.hasCompacted()) {
+      Failpoints.at(KvFailpoint.COMPACTION_BEFORE_WAKE);
+      wakeCompaction();
+    }
+  }
+
+  @Override
+  public EntryId flush() {
+    // The last applied entry is read before the flush, because entries that are applied during the
+    // flush may not be durable when the flush completes.
+    EntryId applied = lastApplied();
+    Failpoints.at(KvFailpoint.STATE_BEFORE_FLUSH);
+    store.flush();
+    Failpoints.at(KvFailpoint.STATE_AFTER_FLUSH);
+    return applied;
+  }
+
+  @Override
+  public Snapshot capture() {
+    return store.capture();
+  }
+
+  /**
+   * Open views continue to show the old state.
+   *
+   * @throws IOException if the snapshot is damaged; the old state is unchanged
+   */
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    compactor.runExclusively(
+        () -> {
+          synchronized (unpublishedWrite) {
+            store.restore(snapshot, rows -> validate(rows, meta));
+            publishStored();
+          }
+        });
+    listeners.onRestored();
+    wakeCompaction();
+  }
+
+  /**
+   * Validates a received state. Returns a write that sets the state's last applied entry to the snapshot's last entry;
+   * any entries between them contain no commands.
+   */
+  private static StoreWrites validate(OrderedReader rows, SnapshotMeta meta) {
+    AppliedStateRow state = AppliedStateRow.decode(rows.get(Tables.STATE));
+    if (state.applied().index() > meta.index()) {
+      throw new StorageException(
+          "the snapshot ends at entry "
+              + meta.last()
+              + ", but its state already contains entry "
+              + state.applied());
+    }
+    StoreWrites correction = new StoreWrites();
+    if (!state.applied().equals(meta.last())) {
+      correction.put(Tables.STATE, state.withApplied(meta.last()).encode());
+    }
+    return correction;
+  }
+
+  /**
+   * Stops background compaction and closes the store, after waiting a short time for open views. Changes that weren't
+   * flushed may be replayed from the Raft log at the next start. Must be called after the last call of
+   * {@link #applyAll} has returned.
+   */
+  @Override
+  public void close() {
+    if (compactionThread != null) {
+      compactionThread.close();
+    }
+    compactor.close();
+    publisher.close();
+    store.close();
+  }
+}

@@ -1,0 +1,155 @@
+package io.balsa.kv.state;
+
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.AlarmTable;
+import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.kv.state.store.RocksSettings;
+import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.EntryId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Operations on the state directory of a member that isn't running: creating it from a snapshot, inspecting it, and
+ * converting it for a new cluster. Stateless. Only one thread at a time may work on a directory.
+ *
+ * <p>All methods throw {@link io.balsa.raft.model.StorageException} if the directory is unusable, damaged, or in use.
+ * {@link #summary} and {@link #startNewCluster} create an empty state if the directory contains none.
+ */
+public final class StateFiles {
+  /** The maximum initial revision of a new cluster. It leaves half of the value range for later revisions. */
+  private static final long REVISION_MAX = Long.MAX_VALUE / 2;
+
+  private StateFiles() {}
+
+  /**
+   * A summary of a state.
+   *
+   * @param hash the {@code HashKV} checksum at the current revision; equal states have equal hashes
+   * @param compacted the compacted revision; -1 before the first compaction
+   * @param rows the number of rows of all tables, including history
+   */
+  public record Summary(
+      int hash, long revision, long compacted, long keys, long rows, EntryId applied) {}
+
+  /** Creates a state directory from database files. The writer must make the files durable. */
+  public static void create(Path dir, RocksStore.FilesWriter writer) throws IOException {
+    RocksStore.create(dir, writer);
+  }
+
+  /** Returns the last applied entry of a state; zero if the directory contains no state. */
+  public static EntryId applied(Path dir, KvStateConfig config) {
+    if (!RocksStore.exists(dir)) {
+      return EntryId.ZERO;
+    }
+    try (KvStateMachine state = KvStateMachine.open(dir, config.withoutBackgroundCompaction())) {
+      return state.lastApplied();
+    }
+  }
+
+  /** Summarizes a state. Slow: reads every row. */
+  public static Summary summary(Path dir, KvStateConfig config) {
+    try (KvStateMachine state = KvStateMachine.open(dir, config.withoutBackgroundCompaction())) {
+      int hash = hash(state);
+      return state.readRows(
+          (rows, row) ->
+              new Summary(
+                  hash,
+                  row.revision(),
+                  row.compacted(),
+                  count(rows, Tables.allLatest()),
+                  count(rows, new Span(new byte[0], new byte[] {(byte) 0xff})),
+                  row.applied()));
+    }
+  }
+
+  private static int hash(KvStateMachine state) {
+    try {
+      return state.hashKv(0).hash();
+    } catch (KvException e) {
+      throw new AssertionError("the current revision is always readable", e);
+    }
+  }
+
+  private static long count(OrderedReader rows, Span span) {
+    long count = 0;
+    try (StoreCursor cursor = rows.cursor(span.fromKey(), span.toKey(), Direction.UP)) {
+      while (cursor.next()) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /**
+   * The parameters for starting a new cluster with the state of an old cluster.
+   *
+   * @param applied the log position of the state in the new cluster
+   * @param alarms the active alarms
+   * @param standby whether the new cluster follows another one until it is promoted
+   * @param bump the increase of the revision, not negative. It must be large enough that the new revision is higher
+   *     than any revision that clients of the old cluster have seen
+   * @param compact whether to mark all revisions before the new one as compacted, so that watches from an older
+   *     revision fail instead of missing events
+   */
+  public record NewCluster(
+      EntryId applied, List<Alarm> alarms, boolean standby, long bump, boolean compact) {}
+
+  /**
+   * Converts a state into the initial state of a new cluster. Replaces the old cluster's alarms; keeps
+   * keys, leases, users and roles. Returns the new revision.
+   *
+   * @throws IllegalArgumentException if the new revision would be too high
+   */
+  public static long startNewCluster(Path dir, KvStateConfig config, NewCluster newCluster) {
+    RocksSettings settings = config.storeSettings();
+    try (RocksStore store = RocksStore.open(dir, settings)) {
+      StoreWrites writes = new StoreWrites();
+      long revision;
+      try (StoreSnapshot rows = store.snapshot()) {
+        AppliedStateRow old = AppliedStateRow.decode(rows.get(Tables.STATE));
+        revision = increase(old.revision(), newCluster.bump());
+        long compacted = newCluster.compact() ? revision : old.compacted();
+        writes.put(
+            Tables.STATE,
+            new AppliedStateRow(newCluster.applied(), revision, compacted, old.hash()).encode());
+
+        deleteAll(rows, Tables.allAlarms(), writes);
+
+        if (newCluster.standby()) {
+          writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
+        } else {
+          writes.delete(Tables.STANDBY);
+        }
+        newCluster.alarms().forEach(alarm -> AlarmTable.store(writes, alarm));
+      }
+      store.write(writes);
+      store.flush();
+      return revision;
+    }
+  }
+
+  private static long increase(long revision, long bump) {
+    if (bump < 0 || bump > REVISION_MAX - revision) {
+      throw new IllegalArgumentException("can't increase revision " + revision + " by " + bump);
+    }
+    return revision + bump;
+  }
+
+  private static void deleteAll(OrderedReader rows, Span span, StoreWrites writes) {
+    try (StoreCursor cursor = rows.cursor(span.fromKey(), span.toKey(), Direction.UP)) {
+      while (cursor.next()) {
+        writes.delete(cursor.key());
+      }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.balsa.kv.state.txn;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ResponseTooLargeException;
+import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.DeleteRangeResponse;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.PutResponse;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.mvcc.MvccWriter;
+import io.balsa.kv.state.mvcc.RangeSink;
+import io.balsa.kv.state.range.KeyCounter;
+import io.balsa.kv.state.range.RangeQuery;
+import io.balsa.kv.state.rows.VersionRow;
+
+/** Executes the operations of the command that is being applied. Confined to the apply thread. */
+public final class TxnWriter implements TxnEvaluator.Ops {
+  private final MvccWriter writer;
+  private final KeyCounter counter;
+  private final ResultMemory memory;
+  private boolean isResponseDropped;
+
+  /** @param counter counts keys in the state that the operations so far have created */
+  public TxnWriter(MvccWriter writer, KeyCounter counter, ResultMemory memory) {
+    this.writer = writer;
+    this.counter = counter;
+    this.memory = memory;
+  }
+
+  /** Whether the response didn't fit into this member's memory. This never changes the effect of the command. */
+  public boolean isResponseDropped() {
+    return isResponseDropped;
+  }
+
+  public PutResponse checkAndPut(PutRequest request, MvccReader before) {
+    WriteValidator.check(request, before);
+    return put(request);
+  }
+
+  public DeleteRangeResponse checkAndDelete(DeleteRangeRequest request) {
+    WriteValidator.check(request);
+    return deleteRange(request);
+  }
+
+  @Override
+  public long revision() {
+    return writer.revision();
+  }
+
+  @Override
+  public RangeResponse range(RangeRequest request) {
+    try {
+      return isResponseDropped
+          ? RangeResponse.getDefaultInstance()
+          : new RangeQuery(request).evaluate(writer.reader(), counter, memory);
+    } catch (ResponseTooLargeException e) {
+      isResponseDropped = true;
+      return RangeResponse.getDefaultInstance();
+    }
+  }
+
+  @Override
+  public PutResponse put(PutRequest request) {
+    ByteString value = request.getValue();
+    long lease = request.getLease();
+    if (request.getIgnoreValue() || request.getIgnoreLease()) {
+      VersionRow prev = writer.reader().latest(request.getKey());
+      if (prev == null) {
+        // The key existed before the transaction, but an earlier operation has deleted it.
+        throw KvError.KEY_NOT_FOUND.exception();
+      }
+      value = request.getIgnoreValue() ? writer.reader().value(request.getKey(), prev) : value;
+      lease = request.getIgnoreLease() ? prev.lease() : lease;
+    }
+    VersionRow prev = writer.put(request.getKey(), value, lease);
+    PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
+    if (request.getPrevKv() && prev != null) {
+      KeyValue prevKv = writer.reader().keyValue(request.getKey(), prev);
+      if (reserve(prevKv)) {
+        response.setPrevKv(prevKv);
+      }
+    }
+    return response.build();
+  }
+
+  @Override
+  public DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
+    DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
+    long deleted =
+        writer.deleteRange(
+            request.getKey(),
+            request.getRangeEnd(),
+            request.getPrevKv() ? kv -> addPrevKv(response, kv) : null);
+    return response.setHeader(header()).setDeleted(deleted).build();
+  }
+
+  private void addPrevKv(DeleteRangeResponse.Builder response, KeyValue kv) {
+    if (reserve(kv)) {
+      response.addPrevKvs(kv);
+    } else {
+      response.clearPrevKvs();
+    }
+  }
+
+  /** Reserves memory for a key in the response. Returns false if the response is dropped. */
+  private boolean reserve(KeyValue kv) {
+    try {
+      if (!isResponseDropped) {
+        memory.reserve(RangeSink.KEY_OVERHEAD_BYTES + kv.getSerializedSize());
+      }
+    } catch (ResponseTooLargeException e) {
+      isResponseDropped = true;
+    }
+    return !isResponseDropped;
+  }
+
+  private ResponseHeader header() {
+    return ResponseHeader.newBuilder().setRevision(writer.revision()).build();
+  }
+}

@@ -1,0 +1,207 @@
+package io.balsa.kv.watch;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.state.ApplyListener;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.raft.model.NodeStoppedException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Dispatches events to the watchers of a member.
+ *
+ * <p>All public methods are thread-safe. The hub's own thread processes events and requests, and only that thread
+ * writes to streams. {@link #onApplied} runs on the apply thread and only adds the revisions to a bounded queue.
+ *
+ * <p>When the store is closed or the hub fails, every stream ends with a "server stopped" error. A failed hub can't be
+ * restarted; {@link #stopped} reports the failure.
+ */
+public final class WatchHub implements ApplyListener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(WatchHub.class);
+
+  /** The maximum number of history reads before the hub checks the live feed again. */
+  private static final int HISTORY_READS_MAX = 64;
+
+  /** The maximum time for history reads before the hub checks the live feed again. One read is always allowed. */
+  private static final long HISTORY_NANOS_MAX = 5_000_000;
+
+  private final EventSource source;
+  private final WatchConfig config;
+  private final LongSupplier nanoClock;
+  private final ClientMemory memory;
+  private final HubInbox inbox;
+  private final WatchDispatcher core;
+  private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+  private volatile boolean closing;
+  private final Thread thread;
+  private long nextProgress;
+
+  /** @param headers creates the response header for a revision */
+  public WatchHub(
+      EventSource source,
+      WatchConfig config,
+      LongFunction<ResponseHeader> headers,
+      LongSupplier nanoClock) {
+    this(source, config, headers, nanoClock, ClientMemory.UNLIMITED);
+  }
+
+  /** @param memory limits the memory of all watches and of the responses that clients haven't read yet */
+  public WatchHub(
+      EventSource source,
+      WatchConfig config,
+      LongFunction<ResponseHeader> headers,
+      LongSupplier nanoClock,
+      ClientMemory memory) {
+    this.memory = memory;
+    this.source = source;
+    this.config = config;
+    this.nanoClock = nanoClock;
+    this.inbox = new HubInbox(config.liveQueueBytesMax());
+    this.core = new WatchDispatcher(source, config, headers);
+    this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
+    this.thread = new Thread(this::run, "watch-hub");
+    thread.setDaemon(true);
+  }
+
+  public void start() {
+    thread.start();
+  }
+
+  /** Creates a stream. The hub doesn't use the sink before {@link WatchStream#open} is called. */
+  public WatchStream newStream(WatchSink sink) {
+    return new WatchStream(this, sink, config.streamBufferBytesMax(), new WatchMemory(memory));
+  }
+
+  @Override
+  public void onApplied(List<RevisionEvents> revisions, long revision) {
+    inbox.applied(revisions, revision);
+  }
+
+  @Override
+  public void onRestored() {
+    inbox.applied(List.of(), source.currentRevision());
+  }
+
+  /** Runs a request on the hub's thread. Returns false if the hub has stopped and has ended every stream. */
+  boolean request(Consumer<WatchDispatcher> request) {
+    return inbox.request(() -> request.accept(core));
+  }
+
+  private void run() {
+    @Nullable Throwable failure = null;
+    try {
+      boolean busy = false;
+      while (!closing) {
+        busy = runOnce(busy ? 0 : nanosUntilProgress());
+      }
+    } catch (InterruptedException e) {
+      LOG.debug("watch hub stopped");
+    } catch (NodeStoppedException e) {
+      LOG.debug("watch hub stopped: the store is closed", e);
+    } catch (RuntimeException | Error e) {
+      LOG.error("watch hub failed; ending all watches and stopping this member", e);
+      failure = e;
+    } finally {
+      closing = true;
+      try {
+        endStreams();
+      } finally {
+        if (failure == null) {
+          stopped.complete(null);
+        } else {
+          stopped.completeExceptionally(failure);
+        }
+      }
+    }
+  }
+
+  /** Ends all streams. An exception while ending one stream doesn't affect the others. */
+  private void endStreams() {
+    for (Runnable request : inbox.close()) {
+      runCatching(request);
+    }
+    for (WatchStream stream : core.streams()) {
+      runCatching(() -> core.fail(stream, KvError.SERVER_STOPPED));
+    }
+  }
+
+  private static void runCatching(Runnable action) {
+    try {
+      action.run();
+    } catch (RuntimeException | Error e) {
+      LOG.warn(
+          "failed to end a watch stream; the client may wait until the connection is closed", e);
+    }
+  }
+
+  /** Returns the number of watchers on all streams. */
+  public int watcherCount() {
+    return core.watcherCount();
+  }
+
+  /** Completes when the hub has stopped. Completes exceptionally if the hub has failed. */
+  public CompletableFuture<Void> stopped() {
+    return stopped.copy();
+  }
+
+  /** Runs one iteration of the event loop. Returns whether more history is ready to be read. */
+  boolean runOnce(long timeoutNanos) throws InterruptedException {
+    HubInbox.Work work = inbox.take(timeoutNanos);
+    // Live events are dispatched before requests are processed. When the hub processes a request,
+    // it has therefore reached every revision that the client had seen before it sent the request.
+    core.dispatch(work.revisions(), work.appliedRevision());
+    inbox.setLiveEnabled(true);
+    work.requests().forEach(Runnable::run);
+    boolean busy = serveHistory();
+    inbox.setLiveEnabled(core.hasSyncedWatchers());
+    core.sendProgressResponses();
+    notifyProgress(nanoClock.getAsLong());
+    return busy;
+  }
+
+  private boolean serveHistory() {
+    long startNanos = nanoClock.getAsLong();
+    boolean busy = core.serveNextStream();
+    for (int reads = 1; busy && reads < HISTORY_READS_MAX; reads++) {
+      if (nanoClock.getAsLong() - startNanos >= HISTORY_NANOS_MAX) {
+        return true;
+      }
+      busy = core.serveNextStream();
+    }
+    return busy;
+  }
+
+  private long nanosUntilProgress() {
+    return Math.max(0, nextProgress - nanoClock.getAsLong());
+  }
+
+  private void notifyProgress(long now) {
+    if (now - nextProgress >= 0) {
+      nextProgress = now + config.progressInterval().toNanos();
+      core.notifyProgress();
+    }
+  }
+
+  /** Stops the hub's thread and ends every stream with a "server stopped" error. Idempotent. */
+  @Override
+  public void close() {
+    closing = true;
+    if (thread.isAlive()) {
+      thread.interrupt();
+      var unused = stopped.handle((done, failure) -> failure).join();
+    }
+  }
+
+  WatchDispatcher core() {
+    return core;
+  }
+}

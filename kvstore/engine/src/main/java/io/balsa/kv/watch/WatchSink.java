@@ -1,0 +1,30 @@
+package io.balsa.kv.watch;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.WatchResponse;
+import java.util.List;
+
+/**
+ * The receiver of a stream's responses: a gRPC call or a listener in this process. Only the hub's thread calls a sink.
+ * The methods must not block or throw. No method is called after {@link #fail}.
+ */
+public interface WatchSink {
+
+  /**
+   * Returns whether the sink accepts more responses. If this returns false, the implementation must call
+   * {@link WatchStream#onReady} when the sink accepts responses again.
+   */
+  boolean isReady();
+
+  void send(WatchResponse response);
+
+  /** Sends several small responses, without checking {@link #isReady} between them. */
+  default void sendAll(List<WatchNotification> notifications) {
+    notifications.forEach(notification -> send(notification.response()));
+  }
+
+  /** Called when the stream can accept one more request. */
+  void pullRequest();
+
+  void fail(KvError error);
+}

@@ -1,0 +1,395 @@
+package io.balsa.kv.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.keys.RequestValidator;
+import io.balsa.kv.lease.LocalTestReplica;
+import io.balsa.kv.proto.CompactionRequest;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseGrantResponse;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.lock.UnlockRequest;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.CommandResults;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.ReadView;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.watch.WatchConfig;
+import io.balsa.kv.watch.WatchHub;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests cancelled calls and stopping members at every step of joining a lock queue. */
+@Timeout(60)
+final class LockQueueCallTest {
+  private final KvStateMachine state =
+      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
+  private final LocalTestReplica replica = new LocalTestReplica(log);
+  private final RequestRouter router = routerOf(replica);
+
+  /** A second member, whose proposals a test delays. */
+  private final LocalTestReplica slowReplica = new LocalTestReplica(log);
+
+  private final RequestRouter slowRouter = routerOf(slowReplica);
+
+  /** A single thread, so that reads run in order; see {@link #awaitReads}. */
+  private final ReadPool reads = new ReadPool("test", 1);
+
+  private final WatchHub hub =
+      new WatchHub(
+          state.events(),
+          WatchConfig.DEFAULT,
+          revision -> router.header(revision).build(),
+          System::nanoTime);
+  private final AtomicLong lastLease = new AtomicLong();
+  private final LocalKvClient kv = clientOf(router);
+  private final LockQueue queue = new LockQueue(kv, ByteString.copyFromUtf8("job"));
+  private final LockQueue slowQueue = new LockQueue(clientOf(slowRouter), queue.name());
+
+  private static RequestRouter routerOf(LocalTestReplica member) {
+    return new RequestRouter(
+        member, 99, LocalTestReplica.SELF, RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+  }
+
+  private LocalKvClient clientOf(RequestRouter member) {
+    return new LocalKvClient(
+        new LocalKvClient.Parts(
+            member, state, new RequestValidator(128), reads, (request, caller) -> grant(request)));
+  }
+
+  @BeforeEach
+  void start() {
+    replica.setLeader(true);
+    state.addListener(hub);
+    hub.start();
+  }
+
+  @AfterEach
+  void stop() {
+    hub.close();
+    router.close();
+    slowRouter.close();
+    reads.close();
+    state.close();
+  }
+
+  @Test
+  void callCancelledWhileJoiningLeavesNoKey() throws Exception {
+    long lease = newLease();
+    replica.holdProposals(true);
+    CompletableFuture<LockQueueCall.Grant> call = call(lease);
+    call.cancel(false);
+    replica.holdProposals(false); // The cancelled call now joins the queue.
+    await(() -> state.events().currentRevision() == 3);
+    assertThat(keys()).isEmpty();
+    assertThat(leases()).containsExactly(lease);
+  }
+
+  @Test
+  void leaseGrantedForCancelledCallIsRevoked() throws Exception {
+    replica.holdProposals(true);
+    CompletableFuture<LockQueueCall.Grant> call = call(0);
+    call.cancel(false);
+    replica.holdProposals(false);
+    await(() -> lastLease.get() == 1 && leases().isEmpty());
+    assertThat(keys()).isEmpty();
+  }
+
+  @Test
+  void cancelledRepeatedCallKeepsHeldLock() throws Exception {
+    long lease = newLease();
+    resultOf(call(lease));
+    replica.holdProposals(true);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(lease);
+    repeated.cancel(false);
+    replica.holdProposals(false);
+    resultOf(call(lease));
+    assertThat(keys()).hasSize(1);
+    assertThat(state.events().currentRevision()).as("no write after the first call").isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void repeatedCallKeepsItsTicketWhenFirstAttemptIsCancelled(
+      boolean firstAttemptJoinsFirst, boolean isGrantedBeforeCleanUp) throws Exception {
+    LockQueueCall.Grant holder = resultOf(call(newLease()));
+    long lease = newLease();
+    slowReplica.holdProposals(!firstAttemptJoinsFirst);
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(lease);
+    slowReplica.holdProposals(false);
+    awaitReads();
+    KeyValue ticket = keys().get(1);
+    CompletableFuture<LockQueueCall.Grant> next = call(newLease());
+
+    cancelWithDelayedCleanUp(firstAttempt);
+    if (isGrantedBeforeCleanUp) {
+      resultOf(queue.release(holder.ticket()));
+      resultOf(repeated);
+    }
+    slowReplica.holdProposals(false);
+
+    assertThat(keys()).contains(ticket);
+    resultOf(queue.release(holder.ticket()));
+    assertThat(resultOf(repeated).ticket().createRevision()).isEqualTo(ticket.getCreateRevision());
+    assertThat(next).isNotDone();
+  }
+
+  @Test
+  void lastCancelledAttemptDeletesKey() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(slowQueue, lease);
+    awaitReads();
+    cancelWithDelayedCleanUp(firstAttempt);
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(2);
+    repeated.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
+  void cleanUpIsRepeatedIfTheLeaderIsOverloaded() throws Exception {
+    resultOf(call(newLease()));
+    CompletableFuture<LockQueueCall.Grant> waiting = call(newLease());
+    awaitReads();
+    assertThat(keys()).hasSize(2);
+    replica.rejectNextProposal();
+    waiting.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
+  void delayedCleanUpSparesRecreatedKey() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    awaitReads();
+    cancelWithDelayedCleanUp(firstAttempt);
+    KeyValue old = keys().get(1);
+    resultOf(queue.release(new LockTicket(old.getKey(), old.getCreateRevision())));
+    CompletableFuture<LockQueueCall.Grant> second = call(lease);
+    CompletableFuture<LockQueueCall.Grant> third = call(slowQueue, lease);
+    slowReplica.holdProposals(false);
+    awaitReads();
+    cancelWithDelayedCleanUp(third);
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(2);
+    assertThat(second).isNotDone();
+  }
+
+  @Test
+  void delayedUnlockSparesLockThatWasAcquiredAgain() throws Exception {
+    long lease = newLease();
+    LockTicket first = resultOf(call(lease)).ticket();
+    slowReplica.holdProposals(true);
+    new LockService(slowQueue.kv(), hub)
+        .unlock(UnlockRequest.newBuilder().setKey(first.key()).build(), new IgnoredResponse<>());
+    await(() -> slowReplica.heldProposals() == 1);
+    resultOf(queue.release(first));
+    resultOf(call(lease));
+    slowReplica.holdProposals(false);
+    assertThat(keys()).hasSize(1);
+  }
+
+  private static final class IgnoredResponse<T> implements StreamObserver<T> {
+    @Override
+    public void onNext(T response) {}
+
+    @Override
+    public void onError(Throwable failure) {}
+
+    @Override
+    public void onCompleted() {}
+  }
+
+  /** Cancels a call of the slow member, and waits until the member has proposed its clean-up. */
+  private void cancelWithDelayedCleanUp(CompletableFuture<?> call) {
+    slowReplica.holdProposals(true);
+    call.cancel(false);
+    await(() -> slowReplica.heldProposals() == 1);
+  }
+
+  @Test
+  void callCancelledDuringRecheckLeavesNoKey() throws Exception {
+    LockQueueCall.Grant first = resultOf(call(newLease()));
+    CompletableFuture<LockQueueCall.Grant> second = call(newLease());
+    awaitReads();
+    replica.holdBarriers(true);
+    assertThat(queue.release(first.ticket()).get(20, TimeUnit.SECONDS).getSucceeded()).isTrue();
+    // The ticket is first in the applied state, but the linearizable read is still delayed.
+    await(() -> replica.heldBarriers() == 1);
+    assertThat(second).isNotDone();
+    second.cancel(false);
+    replica.holdBarriers(false);
+    await(() -> keys().isEmpty());
+  }
+
+  @Test
+  void recreatedKeyIsNewTicket() throws Exception {
+    LockQueueCall.Grant first = resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> oldCall = call(lease);
+    await(() -> keys().size() == 2);
+    replica.holdBarriers(true);
+    KeyValue old = keys().get(1);
+    LockTicket ticket = new LockTicket(old.getKey(), old.getCreateRevision());
+    assertThat(queue.release(ticket).get(20, TimeUnit.SECONDS).getSucceeded()).isTrue();
+    CompletableFuture<LockQueueCall.Grant> newCall = call(lease);
+    await(() -> keys().size() == 2);
+    replica.holdBarriers(false);
+    assertFails(KvError.LOCK_LOST, oldCall);
+    assertThat(queue.release(first.ticket()).get(20, TimeUnit.SECONDS).getSucceeded()).isTrue();
+    assertThat(resultOf(newCall).ticket().createRevision()).isGreaterThan(ticket.createRevision());
+  }
+
+  @Test
+  void stoppingMemberKeepsKeysOfClientLeases() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> second = call(lease);
+    await(() -> keys().size() == 2);
+    CompletableFuture<LockQueueCall.Grant> third = call(0);
+    await(() -> keys().size() == 3);
+    hub.close();
+    assertFails(KvError.SERVER_STOPPED, second);
+    assertFails(KvError.SERVER_STOPPED, third);
+    await(() -> keys().size() == 2);
+    assertThat(keys().get(1).getLease()).isEqualTo(lease);
+    LockTicket retried = resultOf(queue.join(lease, ByteString.EMPTY)).ticket();
+    resultOf(queue.leave(retried, lease, true));
+    assertThat(keys()).as("the stopped call has no claim any more").hasSize(1);
+    assertFails(KvError.SERVER_STOPPED, call(newLease()));
+  }
+
+  @Test
+  void deletionWaiterCompletesIfHistoryIsCompacted() throws Exception {
+    ByteString key = ByteString.copyFromUtf8("k");
+    for (int i = 0; i < 5; i++) {
+      propose(KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(key)));
+    }
+    propose(KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(5)));
+    KeyDeletionWaiter waiter = KeyDeletionWaiter.start(hub, List.of(key), 2);
+    assertThat(waiter.deletion().get(20, TimeUnit.SECONDS)).isNull();
+  }
+
+  @Test
+  void deletionWaiterFailsIfThereIsNoMemoryForItsWatches() {
+    ClientMemory unlimited = ClientMemory.UNLIMITED;
+    ClientMemory full =
+        new ClientMemory(
+            unlimited.responses(),
+            unlimited.requests(),
+            new MemoryBudget(1),
+            unlimited.leases(),
+            unlimited.rejections());
+    try (WatchHub fullHub =
+        new WatchHub(
+            state.events(),
+            WatchConfig.DEFAULT,
+            revision -> router.header(revision).build(),
+            System::nanoTime,
+            full)) {
+      fullHub.start();
+      KeyDeletionWaiter waiter =
+          KeyDeletionWaiter.start(fullHub, List.of(ByteString.copyFromUtf8("k")), 2);
+      assertFails(KvError.TOO_MANY_REQUESTS, waiter.deletion());
+    }
+  }
+
+  private CompletableFuture<LockQueueCall.Grant> call(long lease) {
+    return call(queue, lease);
+  }
+
+  private CompletableFuture<LockQueueCall.Grant> call(LockQueue through, long lease) {
+    return new LockQueueCall<>(
+            through,
+            hub,
+            new LockQueueCall.Options(lease, ByteString.EMPTY, false, KvError.LOCK_LOST),
+            grant -> grant)
+        .start();
+  }
+
+  /** Waits until all earlier calls have checked their position. */
+  private void awaitReads() throws Exception {
+    assertThat(resultOf(kv.readApplied(ReadView::currentRevision))).isPositive();
+  }
+
+  private CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request) {
+    return router
+        .propose(
+            KvCommand.newBuilder()
+                .setLeaseGrant(request.toBuilder().setID(lastLease.incrementAndGet())))
+        .thenApply(result -> CommandResults.of(result, LeaseGrantResponse.class));
+  }
+
+  private long newLease() throws Exception {
+    return kv.grantLease(60).get(20, TimeUnit.SECONDS);
+  }
+
+  private void propose(KvCommand.Builder command) throws Exception {
+    assertThat(router.propose(command).get(20, TimeUnit.SECONDS)).isNotNull();
+  }
+
+  private List<Long> leases() {
+    return state.leases().all().stream().map(LeaseRecord::id).toList();
+  }
+
+  private List<KeyValue> keys() {
+    try (ReadView view = state.view()) {
+      return view.range(
+              RangeRequest.newBuilder()
+                  .setKey(queue.prefix())
+                  .setRangeEnd(queue.prefixEnd())
+                  .setSortTarget(RangeRequest.SortTarget.CREATE)
+                  .setSortOrder(RangeRequest.SortOrder.ASCEND)
+                  .build())
+          .getKvsList();
+    }
+  }
+
+  private static void await(BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+    while (!condition.getAsBoolean()) {
+      assertThat(System.nanoTime()).as("timeout").isLessThan(deadline);
+      Thread.onSpinWait();
+    }
+  }
+
+  private static void assertFails(KvError error, CompletableFuture<?> call) {
+    assertThatThrownBy(() -> call.get(20, TimeUnit.SECONDS))
+        .isInstanceOf(ExecutionException.class)
+        .cause()
+        .isInstanceOfSatisfying(KvException.class, e -> assertThat(e.error()).isEqualTo(error));
+  }
+
+  private static <T> T resultOf(CompletableFuture<T> call) throws Exception {
+    return call.get(20, TimeUnit.SECONDS);
+  }
+}

@@ -1,0 +1,174 @@
+package io.balsa.kv.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.proto.CompactionRequest;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.FollowedRevision;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.etcd.Lease;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.EntryId;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A standby cluster applies exactly the changes of the cluster that it follows. */
+final class StandbyRulesTest {
+  private final KvStateMachine machine = KvStateMachine.on(standbyStore(), KvFixture.CONFIG);
+
+  private static HeapStore standbyStore() {
+    HeapStore store = new HeapStore();
+    StoreWrites writes = new StoreWrites();
+    writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
+    store.write(writes);
+    return store;
+  }
+
+  @AfterEach
+  void close() {
+    machine.close();
+  }
+
+  @Test
+  void revisionsAreAppliedOnceAndInOrder() {
+    assertThat(follow(revision(2, 2, 1), revision(3, 2, 2))).isEqualTo(3L);
+    assertThat(follow(revision(2, 2, 1), revision(3, 2, 2), revision(4, 2, 3))).isEqualTo(4L);
+    assertThat(follow(revision(6, 2, 4))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(follow(revision(5, 2, 4), revision(7, 2, 5))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(machine.events().currentRevision()).isEqualTo(4);
+  }
+
+  @Test
+  void followedHistoryHasSameChecksumAsOriginal() {
+    try (KvFixture original = new KvFixture()) {
+      List<FollowedRevision> revisions = new ArrayList<>();
+      original.machine.addListener(
+          new ApplyListener() {
+            @Override
+            public void onApplied(List<RevisionEvents> applied, long revision) {
+              applied.forEach(
+                  next ->
+                      revisions.add(
+                          FollowedRevision.newBuilder()
+                              .setRevision(next.revision())
+                              .addAllEvents(next.events())
+                              .build()));
+            }
+          });
+      for (int i = 0; i < 100; i++) {
+        Object unused =
+            i % 7 == 6
+                ? original.delete("key" + i % 3)
+                : original.txn(
+                    KvFixture.putOp("key" + i % 3, "value" + i), KvFixture.putOp("other", "x"));
+      }
+      assertThat(follow(revisions.toArray(FollowedRevision[]::new)))
+          .isEqualTo(original.machine.events().currentRevision());
+      assertThat(machine.writeCounts()).isEqualTo(original.machine.writeCounts());
+      for (long at = 2; at <= machine.events().currentRevision(); at += 9) {
+        assertThat(machine.hashKv(at)).isEqualTo(original.machine.hashKv(at));
+      }
+    }
+  }
+
+  @Test
+  void clientsMayWriteOnlyAfterPromotion() {
+    KvCommand.Builder put = KvCommand.newBuilder().setPut(KvFixture.putRequest("key", "value"));
+    KvCommand.Builder grant =
+        KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60));
+    assertThat(apply(put)).isEqualTo(KvError.STANDBY);
+    assertThat(apply(grant)).isEqualTo(KvError.STANDBY);
+    assertThat(
+            followed(
+                FollowedChanges.newBuilder()
+                    .addGrantedLeases(Lease.newBuilder().setID(7).setTTL(60).setRemainingTTL(3))
+                    .addRevisions(revision(2, 2, 1))))
+        .isEqualTo(2L);
+
+    assertThat(followed(FollowedChanges.newBuilder().setPromoteAt(3)))
+        .isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(followed(FollowedChanges.newBuilder().setPromoteAt(2))).isEqualTo(2L);
+    assertThat(machine.leases().all())
+        .containsExactly(new LeaseRecord(7, 60, 0, machine.lastApplied().index()));
+    assertThat(apply(put)).isNotInstanceOf(KvError.class);
+    assertThat(follow(revision(4, 2, 3))).isEqualTo(KvError.NOT_STANDBY);
+  }
+
+  /** A call that has timed out can reach the log after the calls that repeat it. */
+  @Test
+  void delayedRevocationSparesLeaseWithKeys() {
+    FollowedRevision.Builder attach = revision(2, 2, 1).toBuilder();
+    attach.getEventsBuilder(0).getKvBuilder().setLease(7);
+    followed(
+        FollowedChanges.newBuilder()
+            .addGrantedLeases(Lease.newBuilder().setID(7).setTTL(60))
+            .addGrantedLeases(Lease.newBuilder().setID(8).setTTL(60))
+            .addRevisions(attach));
+    followed(FollowedChanges.newBuilder().addRevokedLeases(7).addRevokedLeases(8));
+    assertThat(machine.leases().all()).extracting(LeaseRecord::id).containsExactly(7L);
+  }
+
+  @Test
+  void delayedUsersDoNotReplaceNewerOnes() {
+    for (long revision : new long[] {9, 5}) {
+      FollowedChanges.Builder changes = FollowedChanges.newBuilder();
+      changes.getAuthBuilder().getSettingsBuilder().setRevision(revision);
+      followed(changes);
+    }
+    assertThat(machine.auth().revision()).isEqualTo(9);
+  }
+
+  /** Otherwise, the history of a long migration would fill the store. */
+  @Test
+  void historyCanBeCompacted() {
+    assertThat(follow(revision(2, 2, 1), revision(3, 2, 2))).isEqualTo(3L);
+    assertThat(
+            apply(
+                KvCommand.newBuilder()
+                    .setCompaction(CompactionRequest.newBuilder().setRevision(3))))
+        .isNotInstanceOf(KvError.class);
+    assertThat(machine.events().compactedRevision()).isEqualTo(3);
+    assertThat(follow(revision(4, 2, 3))).isEqualTo(4L);
+  }
+
+  private Object follow(FollowedRevision... revisions) {
+    return followed(FollowedChanges.newBuilder().addAllRevisions(List.of(revisions)));
+  }
+
+  /** Returns the new revision or the error. */
+  private Object followed(FollowedChanges.Builder changes) {
+    Object result = apply(KvCommand.newBuilder().setFollowedChanges(changes));
+    return result instanceof KvError ? result : machine.events().currentRevision();
+  }
+
+  private Object apply(KvCommand.Builder command) {
+    EntryId id = new EntryId(1, machine.lastApplied().index() + 1);
+    return ModelRun.plain(machine.apply(id, CommandCodec.encode(command)));
+  }
+
+  /** A revision that puts one key. */
+  private static FollowedRevision revision(long revision, long create, long version) {
+    return FollowedRevision.newBuilder()
+        .setRevision(revision)
+        .addEvents(
+            Event.newBuilder()
+                .setKv(
+                    KeyValue.newBuilder()
+                        .setKey(KvFixture.bytes("followed"))
+                        .setCreateRevision(create)
+                        .setModRevision(revision)
+                        .setVersion(version)))
+        .build();
+  }
+}

@@ -1,0 +1,577 @@
+package io.balsa.kv.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.ResponseHeader;
+import io.balsa.kv.proto.WatchCancelRequest;
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchProgressRequest;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.proto.command.AuthSettings;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the responses to single watchers. The hub runs on the test's thread. */
+class WatchHubTest {
+  private final FakeHistory history = new FakeHistory();
+  private final RecordingSink sink = new RecordingSink();
+  private long now;
+  private long nanosPerRead;
+  private final MemoryBudget responseMemory = new MemoryBudget(4 << 20);
+  private final MemoryBudget watchMemory = new MemoryBudget(1 << 20);
+  private WatchHub hub = hub(WatchConfig.DEFAULT);
+  private WatchStream stream = open(sink);
+
+  private WatchHub hub(WatchConfig config) {
+    return new WatchHub(
+        history,
+        config,
+        revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
+        () -> now + history.reads() * nanosPerRead,
+        new ClientMemory(
+            responseMemory,
+            MemoryBudget.UNLIMITED,
+            watchMemory,
+            MemoryBudget.UNLIMITED,
+            new ClientRejections()));
+  }
+
+  private WatchStream open(WatchSink opened) {
+    WatchStream created = hub.newStream(opened);
+    created.open();
+    runHub();
+    return created;
+  }
+
+  private void runHub() {
+    try {
+      while (hub.runOnce(0)) {
+        assertThat(hub.core().position()).isGreaterThanOrEqualTo(1);
+      }
+    } catch (InterruptedException e) {
+      throw new AssertionError("unexpected interrupt", e);
+    }
+  }
+
+  private void write(RevisionEvents written) {
+    hub.onApplied(List.of(written), written.revision());
+    runHub();
+  }
+
+  private void create(String key, UnaryOperator<WatchCreateRequest.Builder> options) {
+    WatchCreateRequest.Builder request =
+        options.apply(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)));
+    request(WatchRequest.newBuilder().setCreateRequest(request).build());
+  }
+
+  private void request(WatchRequest request) {
+    stream.onRequest(request);
+    runHub();
+  }
+
+  private void requestProgress() {
+    request(
+        WatchRequest.newBuilder()
+            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+            .build());
+  }
+
+  private WatchResponse last() {
+    return sink.responses.get(sink.responses.size() - 1);
+  }
+
+  private void createAnonymously(long startRevision) {
+    WatchCreateRequest.Builder create =
+        WatchCreateRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a"))
+            .setStartRevision(startRevision);
+    stream.onRequest(
+        WatchRequest.newBuilder().setCreateRequest(create).build(),
+        auth -> Permissions.of(auth, null));
+    runHub();
+  }
+
+  /** Enables authentication and writes a key just before the next read of the history. */
+  private void protectBeforeRead() {
+    AuthSettings enabled = AuthSettings.newBuilder().setEnabled(true).build();
+    history.beforeRead(
+        () -> {
+          history.setAuth(AuthState.of(enabled, new TreeMap<>(), new TreeMap<>()));
+          history.put("a", "secret");
+        });
+  }
+
+  private void assertCancelledWithoutEvents() {
+    assertThat(sink.responses).hasSize(2).allMatch(response -> response.getEventsCount() == 0);
+    assertThat(last().getCancelReason()).endsWith(KvError.USER_EMPTY.text());
+    assertThat(hub.watcherCount()).isZero();
+  }
+
+  @Test
+  void historyIsCheckedAgainstTheStateFromWhichItWasRead() {
+    history.put("a", "1");
+    protectBeforeRead();
+    createAnonymously(2);
+    assertCancelledWithoutEvents();
+  }
+
+  @Test
+  void restoredEventsAreCheckedAgainstTheStateFromWhichTheyWereRead() {
+    createAnonymously(0);
+    history.put("a", "1");
+    protectBeforeRead();
+    hub.onRestored();
+    runHub();
+    assertCancelledWithoutEvents();
+  }
+
+  @Test
+  void watchWithoutStartRevisionBeginsAfterCreatedRevision() {
+    history.put("a", "1");
+    history.put("a", "2");
+    create("a", request -> request);
+    assertThat(last().getCreated()).isTrue();
+    assertThat(last().getHeader().getRevision()).isEqualTo(3);
+    write(history.put("a", "3"));
+    assertThat(sink.responses).hasSize(2);
+    assertThat(last().getEvents(0).getKv().getModRevision()).isEqualTo(4);
+    assertThat(last().getHeader().getRevision()).isEqualTo(4);
+  }
+
+  @Test
+  void revisionBeforeCreationIsNotSentIfItArrivesLater() {
+    RevisionEvents early = history.put("a", "1");
+    create("a", request -> request);
+    write(early);
+    assertThat(sink.responses).hasSize(1);
+  }
+
+  @Test
+  void watchWithFutureStartRevisionSendsNothingBeforeIt() {
+    create("a", request -> request.setStartRevision(4).setProgressNotify(true));
+    write(history.put("a", "2"));
+    write(history.put("a", "3"));
+    now += Duration.ofMinutes(11).toNanos();
+    runHub();
+    requestProgress();
+    assertThat(sink.responses).hasSize(1);
+    write(history.put("a", "4"));
+    assertThat(last().getEvents(0).getKv().getValue().toStringUtf8()).isEqualTo("4");
+  }
+
+  @Test
+  void watchFromCompactedRevisionIsCreatedThenCanceled() {
+    for (int i = 0; i < 10; i++) {
+      history.put("a", "x");
+    }
+    history.compact(7);
+    create("a", request -> request.setStartRevision(6));
+    assertThat(sink.responses).hasSize(2);
+    assertThat(sink.responses.get(0).getCreated()).isTrue();
+    assertThat(sink.responses.get(0).getCanceled()).isFalse();
+    assertThat(last().getCanceled()).isTrue();
+    assertThat(last().getCompactRevision()).isEqualTo(7);
+    assertThat(last().getCancelReason()).isEmpty();
+    assertThat(last().getHeader().getRevision()).isZero();
+    create("a", request -> request.setStartRevision(7));
+    assertThat(last().getEventsCount()).isEqualTo(5);
+  }
+
+  @Test
+  void invalidWatchIsRejectedWithIdMinusOne() {
+    create("a", request -> request.setStartRevision(-1));
+    assertThat(last().getCancelReason())
+        .isEqualTo("etcdserver: mvcc: required revision has been compacted");
+    create("b", request -> request.setRangeEnd(ByteString.copyFromUtf8("a")));
+    assertThat(last().getCancelReason()).isEqualTo("mvcc: watcher range is empty");
+    create("a", request -> request.setWatchId(7));
+    create("a", request -> request.setWatchId(7));
+    assertThat(last().getCancelReason())
+        .isEqualTo("mvcc: duplicate watch ID provided on the WatchStream");
+    assertThat(sink.responses)
+        .filteredOn(WatchResponse::getCanceled)
+        .hasSize(3)
+        .allMatch(response -> response.getCreated() && response.getWatchId() == -1);
+  }
+
+  @Test
+  void generatedIdIsLowestNeverUsed() {
+    create("a", request -> request.setWatchId(1));
+    create("a", request -> request);
+    create("a", request -> request);
+    request(cancel(0));
+    create("a", request -> request);
+    assertThat(sink.responses)
+        .filteredOn(WatchResponse::getCreated)
+        .extracting(WatchResponse::getWatchId)
+        .containsExactly(1L, 0L, 2L, 3L);
+  }
+
+  private static WatchRequest cancel(long id) {
+    return WatchRequest.newBuilder()
+        .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
+        .build();
+  }
+
+  @Test
+  void canceledWatchIsConfirmedOnce() {
+    create("a", request -> request);
+    request(cancel(0));
+    request(cancel(0));
+    request(cancel(99));
+    write(history.put("a", "1"));
+    assertThat(sink.responses).hasSize(2);
+    assertThat(last().getCanceled()).isTrue();
+    assertThat(last().getCreated()).isFalse();
+    assertThat(sink.pullCount).isEqualTo(5);
+  }
+
+  /** etcd's clients expect that the header contains the current revision. */
+  @Test
+  void shortHistoryIsSentInOneResponseWithCurrentRevision() {
+    for (int i = 0; i < 1500; i++) {
+      history.put("a", "x");
+    }
+    create("a", request -> request.setStartRevision(1));
+    assertThat(sink.responses).hasSize(2);
+    assertThat(last().getEventsCount()).isEqualTo(1500);
+    assertThat(last().getHeader().getRevision()).isEqualTo(1501);
+  }
+
+  @Test
+  void eventsWaitForMemoryInTheHistory() {
+    create("a", request -> request);
+    MemoryBudget.Reservation others = responseMemory.open();
+    others.set(4 << 20);
+    sink.setCredit(0);
+    write(history.put("a", "1"));
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    write(history.put("a", "2"));
+    assertThat(sink.responses).as("only the response to the request").hasSize(1);
+    others.close();
+    runHub();
+    assertThat(sink.responses.stream().flatMap(response -> response.getEventsList().stream()))
+        .extracting(event -> event.getKv().getValue().toStringUtf8())
+        .containsExactly("1", "2");
+    assertThat(responseMemory.used()).isZero();
+  }
+
+  @Test
+  void watchesWithoutMemoryAreRejected() {
+    int keyBytes = (1 << 20) / 8;
+    for (int i = 0; i < 3; i++) {
+      create("a".repeat(keyBytes), request -> request);
+      assertThat(last().getCanceled()).isFalse();
+    }
+    create("a".repeat(keyBytes), request -> request);
+    assertThat(last().getCreated()).isTrue();
+    assertThat(last().getCanceled()).isTrue();
+    assertThat(last().getCancelReason()).contains("too many watches");
+    request(cancel(0));
+    create("a".repeat(keyBytes), request -> request);
+    assertThat(last().getCanceled()).isFalse();
+    stream.onCancel();
+    runHub();
+    assertThat(watchMemory.used()).isZero();
+  }
+
+  @Test
+  void emptyKeyWithOpenEndMatchesAllKeys() {
+    create("", request -> request.setRangeEnd(ByteString.copyFrom(new byte[1])));
+    write(history.put("\0", "1"));
+    write(history.put("zz", "2"));
+    assertThat(sink.responses).hasSize(3);
+  }
+
+  @Test
+  void previousValuesAndFiltersFollowRequest() {
+    create("a", request -> request.setPrevKv(true));
+    create("a", request -> request.addFilters(WatchCreateRequest.FilterType.NOPUT));
+    create("a", request -> request.addFilters(WatchCreateRequest.FilterType.NODELETE));
+    write(history.put("a", "1"));
+    write(history.write(Map.of("a", Optional.empty())));
+    List<WatchResponse> events =
+        sink.responses.stream().filter(response -> response.getEventsCount() > 0).toList();
+    assertThat(events)
+        .extracting(WatchResponse::getWatchId)
+        .containsExactlyInAnyOrder(0L, 2L, 0L, 1L);
+    Event deleted = events.stream().filter(r -> r.getWatchId() == 0).toList().get(1).getEvents(0);
+    assertThat(deleted.getType()).isEqualTo(Event.EventType.DELETE);
+    assertThat(deleted.getPrevKv().getValue().toStringUtf8()).isEqualTo("1");
+    assertThat(events)
+        .filteredOn(response -> response.getWatchId() != 0)
+        .allMatch(response -> !response.getEvents(0).hasPrevKv());
+  }
+
+  @Test
+  void storeIsAskedToKeepOnlyValuesThatWatchersWillNeed() {
+    create("a", request -> request.setPrevKv(true));
+    create("b", request -> request);
+    write(history.put("a", "1".repeat(1000)));
+    write(history.put("b", "1".repeat(1000)));
+    write(history.put("a", "2".repeat(1000)));
+    assertThat(last().getEvents(0).getPrevKv().getValue().toStringUtf8())
+        .isEqualTo("1".repeat(1000));
+    assertThat(history.keptRevisions()).containsExactly(2L, 4L);
+  }
+
+  @Test
+  void previousValuesAreReadOnlyForKeysWhoseWatchersRequestThem() {
+    history.put("b", "1".repeat(1000));
+    history.put("c", "1".repeat(1000));
+    create("a", request -> request.setPrevKv(true));
+    create("b", request -> request);
+    int before = history.reads();
+    write(history.put("b", "2".repeat(1000)));
+    write(history.put("c", "2".repeat(1000)));
+    assertThat(history.reads()).isEqualTo(before);
+  }
+
+  @Test
+  void progressResponseFollowsAllEarlierEvents() {
+    for (int i = 0; i < 2500; i++) {
+      history.put("a", "x");
+    }
+    sink.setCredit(2);
+    create("a", request -> request.setStartRevision(1));
+    requestProgress();
+    assertThat(sink.responses).hasSize(2); // The creation and the first thousand revisions.
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    assertThat(last().getWatchId()).isEqualTo(-1);
+    assertThat(last().getHeader().getRevision()).isEqualTo(2501);
+    assertThat(sink.responses.stream().mapToInt(WatchResponse::getEventsCount).sum())
+        .isEqualTo(2500);
+  }
+
+  @Test
+  void onlyIdleWatchersReceiveProgressNotifications() {
+    create("a", request -> request.setProgressNotify(true));
+    create("b", request -> request.setProgressNotify(true));
+    create("b", request -> request);
+    write(history.put("a", "1"));
+    now += Duration.ofMinutes(10).toNanos();
+    runHub();
+    assertThat(sink.responses).hasSize(5);
+    assertThat(last().getWatchId()).isEqualTo(1);
+    assertThat(last().getEventsCount()).isZero();
+    assertThat(last().getHeader().getRevision()).isEqualTo(2);
+  }
+
+  @Test
+  void largeRevisionIsSplitOnlyIfRequested() {
+    hub = hub(WatchConfig.DEFAULT.withMaxRequestBytes(1024));
+    stream = open(sink);
+    create("k", request -> request.setRangeEnd(ByteString.copyFromUtf8("l")).setFragment(true));
+    create("k", request -> request.setRangeEnd(ByteString.copyFromUtf8("l")));
+    Map<String, Optional<String>> changes = new LinkedHashMap<>();
+    IntStream.range(0, 10).forEach(i -> changes.put("k" + i, Optional.of("x".repeat(200 * 1024))));
+    write(history.write(changes));
+    List<WatchResponse> fragments =
+        sink.responses.stream().filter(r -> r.getWatchId() == 0 && !r.getCreated()).toList();
+    assertThat(fragments).hasSizeGreaterThan(3);
+    assertThat(fragments.subList(0, fragments.size() - 1)).allMatch(WatchResponse::getFragment);
+    assertThat(fragments.get(fragments.size() - 1).getFragment()).isFalse();
+    assertThat(fragments).allMatch(fragment -> fragment.getSerializedSize() < 513 * 1024);
+    assertThat(fragments.stream().mapToInt(WatchResponse::getEventsCount).sum()).isEqualTo(10);
+    assertThat(sink.responses.stream().filter(r -> r.getWatchId() == 1)).hasSize(2);
+  }
+
+  @Test
+  void slowStreamReceivesAllEventsWithBoundedBuffer() {
+    create("a", request -> request);
+    sink.setCredit(0);
+    long buffered = 0;
+    for (int i = 0; i < 20_000; i++) {
+      write(history.put("a", "x".repeat(1000)));
+      buffered = Math.max(buffered, stream.outboxBytes());
+    }
+    assertThat(buffered).isLessThan(WatchConfig.DEFAULT.streamBufferBytesMax() + 2048);
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    assertThat(sink.responses.stream().flatMap(r -> r.getEventsList().stream()))
+        .extracting(event -> event.getKv().getModRevision())
+        .containsExactlyElementsOf(IntStream.range(2, 20_002).mapToObj(i -> (long) i).toList());
+  }
+
+  /** The client accepts about a third of the events. */
+  @Test
+  void watchersOfSlowStreamAreServedFairly() {
+    int watchers = 100;
+    int rounds = 3_000;
+    for (int i = 0; i < watchers; i++) {
+      create("a", request -> request);
+    }
+    sink.responses.clear();
+    for (int i = 0; i < rounds; i++) {
+      sink.setCredit(1); // One batch of about thirty responses.
+      stream.onReady();
+      write(history.put("a", "x".repeat(1000)));
+    }
+    long[] revisions = new long[watchers];
+    sink.responses.forEach(
+        response -> revisions[(int) response.getWatchId()] = response.getHeader().getRevision());
+    assertThat(LongStream.of(revisions).min().orElseThrow()).isGreaterThan(rounds / 2);
+  }
+
+  @Test
+  void unsyncedWatchersShareHistoryReads() {
+    int watchers = 30;
+    for (int i = 0; i < watchers; i++) {
+      create("a", request -> request.setStartRevision(2));
+    }
+    sink.setCredit(0);
+    for (int i = 0; i < 100; i++) {
+      write(history.put("a", "x".repeat(1000)));
+    }
+    int before = history.reads();
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    assertThat(history.reads() - before).isLessThan(watchers);
+    assertThat(sink.responses.stream().mapToInt(WatchResponse::getEventsCount).sum())
+        .isEqualTo(100 * watchers);
+  }
+
+  @Test
+  void sharedResponseIsEncodedOnce() {
+    for (int i = 0; i < 30; i++) {
+      create("a", request -> request);
+    }
+    sink.notifications.clear();
+    write(history.put("a", "1"));
+    assertThat(sink.notifications).hasSize(30);
+    assertThat(
+            sink.notifications.stream()
+                .map(notification -> ((SharedResponse.Addressed) notification).shared())
+                .distinct())
+        .hasSize(1);
+  }
+
+  @Test
+  void compactionCancelsWatcherThatLagsBehindIt() {
+    create("a", request -> request);
+    sink.setCredit(0);
+    for (int i = 0; i < 3000; i++) {
+      write(history.put("a", "x".repeat(1000)));
+    }
+    history.compact(2900);
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    assertThat(last().getCanceled()).isTrue();
+    assertThat(last().getCompactRevision()).isEqualTo(2900);
+  }
+
+  @Test
+  void eventsDroppedFromLiveQueueAreReadFromHistory() throws Exception {
+    create("a", request -> request);
+    for (int i = 0; i < 100; i++) {
+      RevisionEvents written = history.put("a", "x".repeat(1 << 20));
+      hub.onApplied(List.of(written), written.revision());
+    }
+    int before = history.reads();
+    runHub();
+    assertThat(history.reads()).isGreaterThan(before);
+    assertThat(sink.responses.stream().flatMap(r -> r.getEventsList().stream()))
+        .extracting(event -> event.getKv().getModRevision())
+        .containsExactlyElementsOf(IntStream.range(2, 102).mapToObj(i -> (long) i).toList());
+  }
+
+  @Test
+  void slowHistoryReadsDoNotBlockLiveFeed() throws Exception {
+    history.put("a", "1");
+    for (int i = 0; i < 50; i++) {
+      stream.onRequest(
+          WatchRequest.newBuilder()
+              .setCreateRequest(
+                  WatchCreateRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("a"))
+                      // Different ranges can't share a read.
+                      .setRangeEnd(ByteString.copyFromUtf8("b" + i))
+                      .setStartRevision(2))
+              .build());
+    }
+    nanosPerRead = Duration.ofMillis(2).toNanos();
+    boolean options = hub.runOnce(0);
+    assertThat(options).isTrue();
+    assertThat(history.reads()).isEqualTo(3);
+    runHub();
+    assertThat(history.reads()).isEqualTo(50);
+    assertThat(sink.responses).hasSize(100);
+  }
+
+  @Test
+  void failedHubEndsAllStreamsAndReportsFailure() {
+    WatchSink faulty = new FaultySink();
+    open(faulty);
+    RecordingSink other = new RecordingSink();
+    open(other);
+    history.put("a", "1");
+    IllegalStateException reason = new IllegalStateException("unreadable");
+    history.failReads(reason);
+    stream.onRequest(
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("a"))
+                    .setStartRevision(2))
+            .build());
+    hub.start();
+    assertThat(hub.stopped())
+        .failsWithin(Duration.ofSeconds(30))
+        .withThrowableThat()
+        .withCause(reason);
+    assertThat(sink.failure).isEqualTo(KvError.SERVER_STOPPED);
+    assertThat(other.failure).isEqualTo(KvError.SERVER_STOPPED);
+    hub.close();
+  }
+
+  @Test
+  void closedHubReportsNoFailure() {
+    hub.start();
+    hub.close();
+    assertThat(hub.stopped()).succeedsWithin(Duration.ofSeconds(30));
+  }
+
+  /** A sink that violates its contract by throwing when the stream fails. */
+  private static final class FaultySink implements WatchSink {
+    @Override
+    public boolean isReady() {
+      return true;
+    }
+
+    @Override
+    public void send(WatchResponse response) {}
+
+    @Override
+    public void pullRequest() {}
+
+    @Override
+    public void fail(KvError error) {
+      throw new IllegalStateException("sink failed");
+    }
+  }
+}

@@ -1,0 +1,73 @@
+package io.balsa.kv.http;
+
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.proto.AlarmType;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Serves {@code /health} as etcd does: checks that the member serves clients, that no alarm is active, that there is
+ * a leader, and that a read succeeds. With {@code serializable=true}, it doesn't require a leader.
+ */
+public final class HealthEndpoint implements HttpHandler {
+  private final HealthSource member;
+
+  public HealthEndpoint(HealthSource member) {
+    this.member = member;
+  }
+
+  @Override
+  public void handle(HttpExchange exchange) {
+    List<String> excluded = exchange.parameters().getOrDefault("exclude", List.of());
+    boolean serializable =
+        exchange.parameters().getOrDefault("serializable", List.of("")).get(0).equals("true");
+    var unused =
+        problem(excluded, serializable).thenAccept(problem -> exchange.respond(response(problem)));
+  }
+
+  /** Returns the reason why the member is unhealthy; empty if it is healthy. */
+  private CompletableFuture<Optional<String>> problem(List<String> excluded, boolean serializable) {
+    Optional<String> refusal = member.refusal();
+    if (refusal.isPresent()) {
+      return CompletableFuture.completedFuture(refusal);
+    }
+    Optional<AlarmType> alarm =
+        member.alarms().stream().filter(type -> !excluded.contains(type.name())).findFirst();
+    if (alarm.isPresent()) {
+      return CompletableFuture.completedFuture(alarm.map(HealthEndpoint::alarmText));
+    }
+    if (!serializable && !member.hasLeader()) {
+      return CompletableFuture.completedFuture(Optional.of("RAFT NO LEADER"));
+    }
+    return member
+        .read(serializable)
+        .handle(
+            (done, failure) ->
+                failure == null ? Optional.empty() : Optional.of("RANGE ERROR:" + reason(failure)));
+  }
+
+  private static String alarmText(AlarmType alarm) {
+    return switch (alarm) {
+      case NOSPACE, CORRUPT -> "ALARM " + alarm.name();
+      case NONE, UNRECOGNIZED -> "ALARM UNKNOWN";
+    };
+  }
+
+  static String reason(Throwable failure) {
+    return String.valueOf(KvException.unwrap(failure).getMessage());
+  }
+
+  private static HttpReply response(Optional<String> problem) {
+    return HttpReply.json(
+        problem.isEmpty() ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
+        "{\"health\":\"%s\",\"reason\":\"%s\"}"
+            .formatted(problem.isEmpty(), escape(problem.orElse(""))));
+  }
+
+  /** Escapes quotes and backslashes for JSON. The server's texts contain no control characters. */
+  private static String escape(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+  }
+}

@@ -1,0 +1,113 @@
+package io.balsa.kv.http;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.AlarmType;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Serves {@code /livez}, {@code /readyz} and an endpoint for each check, such as {@code /livez/serializable_read}. The
+ * parameter {@code exclude} skips a check; {@code verbose} also lists successful checks.
+ */
+public final class ProbeEndpoints {
+  private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {}
+
+  private record Result(String check, Optional<String> problem) {
+    String line() {
+      return problem
+          .map(reason -> "[-]" + check + " failed: " + reason + "\n")
+          .orElse("[+]" + check + " ok\n");
+    }
+  }
+
+  private ProbeEndpoints() {}
+
+  /**
+   * Adds {@code /livez}, which fails if a restart may help, and {@code /readyz}, which fails if clients should use
+   * another member.
+   */
+  public static void addTo(HttpRoutes routes, HealthSource member) {
+    Check corruption = new Check("data_corruption", () -> corruption(member));
+    Check serializable = new Check("serializable_read", () -> read(member, true));
+    Check linearizable = new Check("linearizable_read", () -> read(member, false));
+    Check nonLearner = new Check("non_learner", () -> nonLearner(member));
+    Check caughtUp =
+        new Check("caught_up", () -> CompletableFuture.completedFuture(member.refusal()));
+    add(routes, "/livez", List.of(serializable));
+    add(routes, "/readyz", List.of(corruption, serializable, linearizable, nonLearner, caughtUp));
+  }
+
+  private static void add(HttpRoutes routes, String path, List<Check> checks) {
+    routes.get(path, exchange -> respond(exchange, checks));
+    for (Check check : checks) {
+      routes.get(path + "/" + check.name(), exchange -> respond(exchange, List.of(check)));
+    }
+  }
+
+  private static void respond(HttpExchange exchange, List<Check> checks) {
+    List<String> excluded = exchange.parameters().getOrDefault("exclude", List.of());
+    boolean verbose = exchange.parameters().containsKey("verbose");
+    var unused =
+        run(checks.stream().filter(check -> !excluded.contains(check.name())).toList())
+            .thenAccept(results -> exchange.respond(response(results, verbose)));
+  }
+
+  /** Runs the checks sequentially, to limit the load of a probe. */
+  private static CompletableFuture<List<Result>> run(List<Check> checks) {
+    CompletableFuture<List<Result>> all = CompletableFuture.completedFuture(List.of());
+    for (Check check : checks) {
+      all = all.thenCompose(previous -> runNext(previous, check));
+    }
+    return all;
+  }
+
+  private static CompletableFuture<List<Result>> runNext(List<Result> previous, Check check) {
+    return check
+        .problem()
+        .get()
+        .thenApply(
+            problem -> {
+              List<Result> results = new ArrayList<>(previous);
+              results.add(new Result(check.name(), problem));
+              return results;
+            });
+  }
+
+  private static HttpReply response(List<Result> results, boolean verbose) {
+    boolean isHealthy = results.stream().allMatch(result -> result.problem().isEmpty());
+    String lines = String.join("", results.stream().map(Result::line).toList());
+    if (isHealthy) {
+      return HttpReply.text(HttpResponseStatus.OK, (verbose ? lines : "") + "ok\n");
+    }
+    return HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, lines);
+  }
+
+  private static CompletableFuture<Optional<String>> corruption(HealthSource member) {
+    return CompletableFuture.completedFuture(
+        member.alarms().contains(AlarmType.CORRUPT)
+            ? Optional.of("alarm activated: CORRUPT")
+            : Optional.empty());
+  }
+
+  private static CompletableFuture<Optional<String>> read(
+      HealthSource member, boolean serializable) {
+    return member
+        .read(serializable)
+        .handle(
+            (done, failure) ->
+                failure == null
+                    ? Optional.empty()
+                    : Optional.of("range error: " + HealthEndpoint.reason(failure)));
+  }
+
+  private static CompletableFuture<Optional<String>> nonLearner(HealthSource member) {
+    return CompletableFuture.completedFuture(
+        member.isLearner()
+            ? Optional.of(KvError.NOT_SUPPORTED_FOR_LEARNER.text())
+            : Optional.empty());
+  }
+}

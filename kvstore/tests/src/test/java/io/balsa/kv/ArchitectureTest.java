@@ -1,0 +1,153 @@
+package io.balsa.kv;
+
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import io.balsa.kv.api.HostAndPort;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.raft.driver.OfflineLog;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+/** The package structure of the store: one package per feature, and dependencies only on lower layers. */
+final class ArchitectureTest {
+  private static final String ROOT = "io.balsa.kv";
+  private static final int TYPES_PER_PACKAGE_MAX = 25;
+
+  /** Top-level packages, lowest first. A package may depend only on packages before it. */
+  private static final List<String> LAYERS =
+      List.of(
+          "proto",
+          "api",
+          "model",
+          "state",
+          "rpc",
+          "request",
+          "quota",
+          "members",
+          "maintenance",
+          "keys",
+          "watch",
+          "auth",
+          "lease",
+          "lock",
+          "admin",
+          "http",
+          "server",
+          "embedded",
+          "ctl",
+          "executable");
+
+  private static final JavaClasses CLASSES =
+      new ClassFileImporter()
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .importPackages(ROOT);
+
+  @TestFactory
+  Stream<DynamicTest> dependenciesPointDown() {
+    return IntStream.range(0, LAYERS.size() - 1)
+        .mapToObj(
+            layer ->
+                DynamicTest.dynamicTest(
+                    LAYERS.get(layer),
+                    () ->
+                        noClasses()
+                            .that()
+                            .resideInAPackage(within(LAYERS.get(layer)))
+                            .should()
+                            .dependOnClassesThat()
+                            .resideInAnyPackage(
+                                LAYERS.subList(layer + 1, LAYERS.size()).stream()
+                                    .map(ArchitectureTest::within)
+                                    .toArray(String[]::new))
+                            .check(CLASSES)));
+  }
+
+  @Test
+  void everyTopLevelPackageHasALayer() {
+    Set<String> packages = new TreeSet<>();
+    for (JavaClass type : CLASSES) {
+      packages.add(type.getPackageName().substring(ROOT.length() + 1).split("\\.")[0]);
+    }
+    assertThat(packages).containsExactlyInAnyOrderElementsOf(LAYERS);
+  }
+
+  @Test
+  void packagesHaveNoCycles() {
+    slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  @Test
+  void packagesStaySmall() {
+    Map<String, Long> types =
+        CLASSES.stream()
+            .filter(JavaClass::isTopLevelClass)
+            .filter(type -> !type.getSimpleName().equals("package-info"))
+            .filter(type -> !type.getPackageName().startsWith(ROOT + ".proto"))
+            .collect(groupingBy(JavaClass::getPackageName, counting()));
+    assertThat(types).isNotEmpty();
+    assertThat(types.values()).allMatch(count -> count <= TYPES_PER_PACKAGE_MAX);
+  }
+
+  /** The state machine must be deterministic and run in the simulator. */
+  @Test
+  void stateDoesNotDependOnNetwork() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(within("model"), within("state"))
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.netty..", "io.grpc..")
+        .check(CLASSES);
+  }
+
+  /** The exception is {@link OfflineLog}, which changes the log of a stopped member for a restore or a forced new cluster. */
+  @Test
+  void raftInternalsAreNotUsed() {
+    noClasses()
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage("io.balsa.raft.driver..", "io.balsa.raft.protocol..")
+                .and(not(type(OfflineLog.class))))
+        .check(CLASSES);
+  }
+
+  /** {@link URI#getHost} returns null for host names with an underscore, so {@link HostAndPort} parses all URLs. */
+  @Test
+  void hostsOfUrlsAreParsedInOnePlace() {
+    for (String method : List.of("getHost", "getPort")) {
+      noClasses().should().callMethod(URI.class, method).check(CLASSES);
+    }
+  }
+
+  @Test
+  void onlyTheMemoryPlanReadsTheSizeOfTheHeap() {
+    noClasses()
+        .that(not(type(MemoryPlan.class)))
+        .should()
+        .callMethod(Runtime.class, "maxMemory")
+        .check(CLASSES);
+  }
+
+  private static String within(String layer) {
+    return ROOT + "." + layer + "..";
+  }
+}

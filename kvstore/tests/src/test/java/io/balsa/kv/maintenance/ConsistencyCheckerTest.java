@@ -1,0 +1,132 @@
+package io.balsa.kv.maintenance;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.server.AuthClient;
+import io.balsa.kv.server.KvServer;
+import io.balsa.kv.server.MemberClient;
+import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.TestCluster;
+import io.balsa.kv.state.HiddenKeyBug;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.model.DataCorruptionException;
+import io.grpc.Channel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member whose state diverges from the others. */
+@Timeout(120)
+final class ConsistencyCheckerTest {
+  private static final int COMMANDS = 1_100;
+
+  /** Too long for the version cache, so that each put reads the store, which returns wrong data. */
+  private static final String COUNTER = "counter".repeat(50);
+
+  @TempDir private Path dir;
+
+  private static MemberComponents quick(boolean isFaulty) {
+    return new MemberComponents() {
+      @Override
+      public Duration consistencyCheckInterval() {
+        return Duration.ofMillis(50);
+      }
+
+      @Override
+      public KvStateMachine state(Path dir, KvStateConfig config) {
+        return isFaulty
+            ? HiddenKeyBug.open(dir, config, COUNTER)
+            : MemberComponents.DEFAULT.state(dir, config);
+      }
+    };
+  }
+
+  @Test
+  void outvotedMemberStopsAndIsReplacedAtItsNextStart() throws Exception {
+    try (TestCluster cluster = TestCluster.stopped(dir, 3);
+        KvServer faulty = KvServer.start(cluster.config(0), quick(true));
+        KvServer second = KvServer.start(cluster.config(1), quick(false));
+        KvServer third = KvServer.start(cluster.config(2), quick(false))) {
+      second.ready().get(30, TimeUnit.SECONDS);
+      third.ready().get(30, TimeUnit.SECONDS);
+      try (MemberClient client = new MemberClient(cluster, 1)) {
+        for (int i = 0; i < COMMANDS; i++) {
+          client.put(COUNTER, "value" + i);
+        }
+      }
+      assertThatThrownBy(() -> faulty.stopped().get(30, TimeUnit.SECONDS))
+          .isInstanceOf(ExecutionException.class)
+          .hasCauseInstanceOf(DataCorruptionException.class)
+          .hasMessageContaining("before entry 1000");
+      faulty.close();
+      assertThat(second.stopped()).as("the majority continues").isNotDone();
+      assertThat(third.stopped()).isNotDone();
+
+      cluster.restart(0);
+      try (MemberClient client = new MemberClient(cluster, 0)) {
+        assertThat(client.get(COUNTER)).isEqualTo("value" + (COMMANDS - 1));
+        assertThat(client.version(COUNTER)).isEqualTo(COMMANDS);
+      }
+    }
+  }
+
+  @Test
+  void alarmIsRaisedWhileAuthenticationIsEnabled() throws Exception {
+    try (TestCluster cluster = TestCluster.stopped(dir, 2);
+        KvServer faulty = KvServer.start(cluster.config(0), quick(true));
+        KvServer second = KvServer.start(cluster.config(1, "--bcrypt-cost=4"), quick(false))) {
+      faulty.ready().get(30, TimeUnit.SECONDS);
+      second.ready().get(30, TimeUnit.SECONDS);
+      Channel root = new AuthClient(second.channel()).enableAuth().channel();
+      PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(COUNTER)).build();
+      assertThatThrownBy(
+              () -> {
+                for (int i = 0; i < 5 * COMMANDS; i++) {
+                  KVGrpc.newBlockingStub(root).put(put);
+                }
+              })
+          .hasMessageContaining(KvError.CORRUPT_CLUSTER.text());
+    }
+  }
+
+  @Test
+  void majorityDecidesWhichStateIsCorrect() {
+    TreeMap<Long, Long> own = new TreeMap<>(Map.of(1000L, 1L, 2000L, 2L));
+    Map<Long, Long> same = Map.of(1000L, 1L, 2000L, 2L);
+    Map<Long, Long> other = Map.of(1000L, 1L, 2000L, 9L);
+    Map<Long, Long> third = Map.of(2000L, 8L);
+    Map<Long, Long> behind = Map.of(1000L, 1L);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(same, same), 3);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(), 3);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(behind), 3);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(same, other), 3);
+    assertVerdict(StateHashComparison.Verdict.OUTVOTED, own, List.of(other, other), 3);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, own, List.of(other, behind), 3);
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, own, List.of(other, third), 3);
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, own, List.of(other), 2);
+    assertThat(StateHashComparison.of(own, List.of(other, other), 2, false).verdict())
+        .as("a learner that differs from both voters")
+        .isEqualTo(StateHashComparison.Verdict.OUTVOTED);
+  }
+
+  private static void assertVerdict(
+      StateHashComparison.Verdict verdict,
+      TreeMap<Long, Long> own,
+      List<Map<Long, Long>> others,
+      int voters) {
+    assertThat(StateHashComparison.of(own, others, voters, true).verdict()).isEqualTo(verdict);
+  }
+}

@@ -1,0 +1,258 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.ctl.output.QuotedText;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands of {@code balsactl} that etcdctl doesn't have, and those that run for a while. See {@link BalsactlOutputTest}. */
+@Timeout(60)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+final class BalsactlTest {
+  private static TestCluster cluster;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = TestCluster.start(dir, 1);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static String endpoint() {
+    return "--endpoints=" + cluster.clientUrl(0);
+  }
+
+  private static Ctl ctl(String command) {
+    List<String> arguments = new ArrayList<>(List.of(endpoint()));
+    arguments.addAll(QuotedText.words(command));
+    return Ctl.run(arguments.toArray(String[]::new));
+  }
+
+  /** Runs the examples in docs/balsactl.md first, because they name revisions. */
+  @Test
+  @Order(1)
+  void documentedExamplesWork() throws IOException {
+    String page = Files.readString(Path.of("../../docs/balsactl.md"));
+    String begin = "<!-- example:balsactl -->\n```\n";
+    int start = page.indexOf(begin) + begin.length();
+    List<String> commands = page.substring(start, page.indexOf("```", start)).lines().toList();
+    assertThat(commands).hasSizeGreaterThan(5);
+    for (String command : commands) {
+      Ctl result = ctl(command.replaceFirst("^balsactl ", ""));
+      assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+      assertThat(result.out()).isNotEmpty();
+      if (command.matches(".* (diff|tree).*")) {
+        assertThat(page).contains("```\n" + result.out() + "```");
+      }
+    }
+  }
+
+  @Test
+  void diffShowsDeletedKeysAndRefusesCompactedRevisions() {
+    ctl("put /diff/a 1");
+    ctl("put /diff/b 2");
+    long revision = revision();
+    ctl("del /diff/a");
+    ctl("put /diff/b 2");
+    ctl("put /diff/b \"\\x00\\xff\"");
+    ctl("put /other 1");
+    assertThat(ctl("diff " + revision + " 0 /diff/").out())
+        .startsWith(
+            "- /diff/a = \"1\"\n~ /diff/b = \"2\" -> \"\\x00\\xff\"\n0 added, 1 changed, 1 deleted");
+    var json =
+        JsonParser.parseString(ctl("diff " + revision + " 0 /diff/ -w json").out())
+            .getAsJsonArray();
+    assertThat(json).hasSize(2);
+    assertThat(json.get(0).getAsJsonObject().has("after")).isFalse();
+    assertThat(ctl("diff 100000 0").err()).contains("future revision");
+  }
+
+  private static long revision() {
+    return ctl("get none -w json").json().getAsJsonObject("header").get("revision").getAsLong();
+  }
+
+  @Test
+  void treeSkipsFoldersAndLimitsEntries() {
+    for (String key : List.of("/t/a", "/t/a/1", "/t/a/2/x", "/t/b", "/t/c", "/t/d")) {
+      ctl("put " + key + " v");
+    }
+    assertThat(ctl("tree /t/ --limit=3").out())
+        .isEqualTo(
+            """
+            /t/ (6 keys)
+            ├── a
+            ├── a/ (2 keys)
+            │   ├── 1
+            │   └── 2/ (1 key)
+            ├── b
+            └── … (2 keys)
+            """);
+    assertThat(ctl("tree /t/ --depth=1 --separator=/2").out()).contains("├── a/2 (1 key)\n");
+  }
+
+  @Test
+  void variablesSetOptionsAndCommandLineOverridesThem() {
+    ctl("put /env v");
+    Map<String, String> environment =
+        Map.of("ETCDCTL_ENDPOINTS", cluster.clientUrl(0), "ETCDCTL_HEX", "true");
+    InputStream in = InputStream.nullInputStream();
+    assertThat(Ctl.run(in, environment, List.of("get", "/env", "--print-value-only")).out())
+        .isEqualTo("\\x76\n");
+    assertThat(Ctl.run(in, environment, List.of("get", "/env", "--hex=false")).out())
+        .isEqualTo("/env\nv\n");
+  }
+
+  @Test
+  void unreachableEndpointIsSkippedAndReported() {
+    ctl("put /some v");
+    String dead = "127.0.0.1:1";
+    assertThat(
+            Ctl.expectSuccess(
+                    "get", "/some", "--endpoints=" + dead + "," + cluster.clientUrl(0).substring(7))
+                .out())
+        .isEqualTo("/some\nv\n");
+    Ctl.expectFailure("Connection refused", "get", "/some", "--endpoints=" + dead);
+  }
+
+  @Test
+  void watchFollowsChangesAndReportsProgress() throws Exception {
+    ctl("put /w/0 zero");
+    long revision = revision();
+    StringWriter out = new StringWriter();
+    try (PipedOutputStream input = new PipedOutputStream()) {
+      Thread watch = Ctl.start(new PipedInputStream(input), out, endpoint(), "watch", "-i");
+      write(input, "watch /w/ --prefix --prev-kv --rev=" + revision);
+      cluster.await(() -> out.toString().equals("PUT\n/w/0\nzero\n"));
+      ctl("put /w/1 one");
+      ctl("del /w/0");
+      cluster.await(() -> out.toString().endsWith("PUT\n/w/1\none\nDELETE\n/w/0\nzero\n/w/0\n\n"));
+      write(input, "progress");
+      cluster.await(() -> out.toString().contains("progress notify: " + revision()));
+      input.close();
+      watch.join();
+      assertThat(out.toString()).endsWith("balsactl: the input has ended\n");
+    }
+  }
+
+  private static void write(PipedOutputStream input, String line) throws IOException {
+    input.write((line + "\n").getBytes(StandardCharsets.UTF_8));
+    input.flush();
+  }
+
+  @Test
+  void watchRunsProgramUntilItFails(@TempDir Path dir) throws Exception {
+    ctl("put /run 'a value'");
+    Path file = dir.resolve("out");
+    String program =
+        "echo $ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY \"$ETCD_WATCH_VALUE\" >" + file + "; exit 3";
+    Ctl result = Ctl.run(endpoint(), "watch", "/run", "--rev=2", "--", "sh", "-c", program);
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.err()).contains("exit code 3");
+    assertThat(file).hasContent("\"PUT\" \"/run\" \"a value\"");
+  }
+
+  @Test
+  void lockHoldsKeyWhileProgramRuns(@TempDir Path dir) {
+    Path file = dir.resolve("out");
+    String program = "echo $ETCD_LOCK_KEY >" + file + "; exit 7";
+    assertThat(Ctl.run(endpoint(), "lock", "l", "--", "sh", "-c", program).exitCode()).isEqualTo(7);
+    assertThat(file).content().matches("l/[0-9a-f]+\n");
+    assertThat(ctl("get l/ --prefix").out()).as("released locks").isEmpty();
+  }
+
+  @Test
+  void electionHasLeaderUntilItIsInterrupted() throws Exception {
+    StringWriter out = new StringWriter();
+    Thread leader = Ctl.start(InputStream.nullInputStream(), out, endpoint(), "elect", "e", "me");
+    cluster.await(() -> out.toString().matches("e/[0-9a-f]+\nme\n"));
+    assertThat(ctl("get e/ --prefix --print-value-only").out()).isEqualTo("me\n");
+    leader.interrupt();
+    leader.join();
+    assertThat(ctl("get e/ --prefix").out()).isEmpty();
+  }
+
+  @Test
+  void mirrorCopiesKeysAndChanges() throws Exception {
+    ctl("put /from/1 one");
+    StringWriter out = new StringWriter();
+    Thread mirror =
+        Ctl.start(
+            InputStream.nullInputStream(),
+            out,
+            endpoint(),
+            "make-mirror",
+            "--prefix=/from/",
+            "--dest-prefix=/to/",
+            cluster.clientUrl(0));
+    cluster.await(() -> ctl("get /to/ --prefix").out().equals("/to/1\none\n"));
+    ctl("put /from/2 two");
+    ctl("del /from/1");
+    cluster.await(() -> ctl("get /to/ --prefix").out().equals("/to/2\ntwo\n"));
+    mirror.interrupt();
+    mirror.join();
+  }
+
+  @Test
+  void checkMeasuresAndDeletesItsKeys() {
+    Ctl check = ctl("check perf --duration=1s --auto-compact");
+    assertThat(check.out())
+        .contains("Throughput", "Slowest request took", "Stddev", "Compacted with revision");
+    assertThat(ctl("get /etcdctl-check --prefix --keys-only").out()).isEmpty();
+  }
+
+  @Test
+  void completionCoversCommandsAndOptions(@TempDir Path dir) throws Exception {
+    Path script =
+        Files.writeString(dir.resolve("bash"), Ctl.expectSuccess("completion", "bash").out());
+    Process bash =
+        new ProcessBuilder(
+                "bash",
+                "-c",
+                ". "
+                    + script
+                    + "; COMP_WORDS=(balsactl get --keys); COMP_CWORD=2; _complete_balsactl; echo ${COMPREPLY[@]}")
+            .redirectErrorStream(true)
+            .start();
+    assertThat(new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains("--keys-only");
+    assertThat(Ctl.expectSuccess("completion", "fish").out())
+        .contains("-a move-leader -d 'Transfers the leadership to another member.'")
+        .contains(
+            "-n '__fish_seen_subcommand_from member; and __fish_seen_subcommand_from add' -l learner");
+  }
+
+  @Test
+  void transactionKeepsBinaryValues() {
+    Ctl result =
+        Ctl.run(
+            new ByteArrayInputStream("\nput /bin \"\\xff\"\n\n\n".getBytes(StandardCharsets.UTF_8)),
+            Map.of(),
+            List.of(endpoint(), "txn"));
+    assertThat(result.out()).isEqualTo("SUCCESS\n\nOK\n");
+    assertThat(ctl("get /bin --hex --print-value-only").out()).isEqualTo("\\xff\n");
+  }
+}

@@ -1,0 +1,79 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The options that {@code bin/balsa} and {@code bin/balsactl} pass to the JVM. */
+final class LauncherOptionsTest {
+  private static final String NO_OPTIMIZING_COMPILER = "-XX:TieredStopAtLevel=1";
+
+  @TempDir private Path dir;
+
+  @Test
+  void installationDirectoryMayContainSpaces() throws IOException {
+    Path home = dir.resolve("my programs");
+    install(home);
+    Path cache = Files.createFile(home.resolve("lib/balsa.aot"));
+    assertThat(jvmArguments(home.resolve("bin/balsa"), "--name=n1"))
+        .contains("-XX:AOTCache=" + cache)
+        .endsWith("io.balsa.kv.server.BalsaMain", "--name=n1");
+  }
+
+  /** Without this compiler, hashing a large snapshot takes three times as much CPU time. */
+  @Test
+  void onlySnapshotCommandsUseTheOptimizingCompiler() throws IOException {
+    install(dir);
+    Path tool = dir.resolve("bin/balsactl");
+    assertThat(jvmArguments(tool, "get", "key")).contains(NO_OPTIMIZING_COMPILER);
+    assertThat(jvmArguments(tool, "--debug", "snapshot", "restore", "file"))
+        .doesNotContain(NO_OPTIMIZING_COMPILER)
+        .endsWith("io.balsa.kv.ctl.BalsaCtl", "--debug", "snapshot", "restore", "file");
+  }
+
+  /** The native package contains no Java. */
+  @Test
+  void nativeExecutableIsPreferred() throws IOException {
+    install(dir);
+    printingProgram(dir.resolve("lib/balsa-native"));
+    assertThat(jvmArguments(dir.resolve("bin/balsa"), "--name=n1"))
+        .contains("-Djava.library.path=" + dir.resolve("lib/native"))
+        .noneMatch(argument -> argument.startsWith("io.balsa"))
+        .endsWith("--name=n1");
+  }
+
+  /** Installs the scripts with a program in place of Java that prints its arguments. */
+  private static void install(Path home) throws IOException {
+    for (String directory : new String[] {"bin", "lib", "runtime/bin"}) {
+      Files.createDirectories(home.resolve(directory));
+    }
+    for (String script : new String[] {"bin/balsa", "bin/balsactl"}) {
+      Path installed =
+          Files.copy(Path.of("../packaging/src/main/dist").resolve(script), home.resolve(script));
+      assertThat(installed.toFile().setExecutable(true)).isTrue();
+    }
+    Files.writeString(home.resolve("runtime/release"), "JAVA_VERSION=\"25\"\n");
+    printingProgram(home.resolve("runtime/bin/java"));
+  }
+
+  private static void printingProgram(Path file) throws IOException {
+    Files.writeString(file, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+    assertThat(file.toFile().setExecutable(true)).isTrue();
+  }
+
+  private static List<String> jvmArguments(Path script, String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of("sh", script.toString()));
+    command.addAll(List.of(arguments));
+    Process launched = new ProcessBuilder(command).redirectErrorStream(true).start();
+    return new String(launched.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+        .lines()
+        .toList();
+  }
+}

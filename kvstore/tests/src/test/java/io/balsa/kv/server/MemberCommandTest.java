@@ -1,0 +1,114 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.state.store.FileTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code balsactl member}, as the init step of a container uses it. */
+@Timeout(60)
+final class MemberCommandTest {
+  @TempDir private Path dir;
+
+  @Test
+  void joinAddsMemberOnceAndPrintsItsSettings() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+      int second = cluster.reserveMember();
+      List<String> join = join(cluster, second, "--initial-cluster=m0=" + cluster.peerUrl(0));
+      Ctl first = Ctl.expectSuccess(join.toArray(String[]::new));
+      assertThat(first.err()).contains("added member m1 to the cluster, which now has 2 members");
+      assertThat(first.out())
+          .isEqualTo(
+              "ETCD_INITIAL_CLUSTER_STATE=existing%nETCD_INITIAL_CLUSTER='m1=%s,m0=%s'%n"
+                  .formatted(cluster.peerUrl(1), cluster.peerUrl(0)));
+      Ctl repeated = Ctl.expectSuccess(join.toArray(String[]::new));
+      assertThat(repeated.err()).contains("already in the member list");
+      assertThat(repeated.out()).isEqualTo(first.out());
+
+      cluster.join(second);
+      cluster.awaitReady(second);
+      Ctl started = Ctl.expectSuccess(join.toArray(String[]::new));
+      assertThat(started.err()).contains("nothing to prepare");
+      assertThat(started.out()).isEmpty();
+
+      replaceAsDocumented(cluster, second);
+      cluster.join(second);
+      cluster.awaitReady(second);
+
+      String endpoint = "--endpoints=" + cluster.clientUrl(0);
+      Ctl.expectSuccess("member", "remove", "m1", endpoint);
+      Ctl.expectFailure("the cluster has no member m1", "member", "remove", "m1", endpoint);
+      Ctl.expectSuccess("member", "remove", "m1", "--ignore-not-found", endpoint);
+    }
+  }
+
+  /** Runs the commands for replacing a member in docs/operations.md, in which n3 is the member. */
+  private static void replaceAsDocumented(TestCluster cluster, int member) throws IOException {
+    String page = Files.readString(Path.of("../../docs/operations.md"));
+    String begin = "<!-- example:replace-member -->\n```\n";
+    int start = page.indexOf(begin) + begin.length();
+    assertThat(start).isGreaterThan(begin.length());
+    List<String> commands =
+        page.substring(start, page.indexOf("```", start))
+            .replace("\\\n", "")
+            .replace("n3", "m" + member)
+            .replace("/var/lib/balsa", cluster.dataDir(member).toString())
+            .replace("http://10.0.0.1:2379", cluster.clientUrl(0))
+            .replace("http://10.0.0.3:2380", cluster.peerUrl(member))
+            .lines()
+            .filter(line -> line.startsWith("balsactl "))
+            .toList();
+    assertThat(commands).hasSize(2);
+    Ctl.expectSuccess(arguments(commands.get(0)));
+    cluster.stop(member);
+    FileTree.delete(cluster.dataDir(member));
+    assertThat(Ctl.expectSuccess(arguments(commands.get(1))).out())
+        .startsWith("ETCD_INITIAL_CLUSTER_STATE=existing\n");
+  }
+
+  private static String[] arguments(String command) {
+    return command.replaceFirst("^balsactl ", "").replaceFirst(" >>.*", "").split(" +");
+  }
+
+  @Test
+  void joinRefusesToReplaceMemberWhoseDataIsMissing() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+      List<String> join = join(cluster, 0, "--data-dir=" + dir.resolve("empty"));
+      Ctl.expectFailure(
+          "If the data is lost, run 'balsactl member remove", join.toArray(String[]::new));
+    }
+  }
+
+  @Test
+  void joinStartsClusterIfNoneResponds() {
+    try (TestCluster cluster = TestCluster.stopped(dir, 3)) {
+      List<String> initial = join(cluster, 1, "--initial-cluster=" + cluster.initialCluster());
+      assertThat(Ctl.expectSuccess(initial.toArray(String[]::new)).out())
+          .isEqualTo(
+              "ETCD_INITIAL_CLUSTER_STATE=new%nETCD_INITIAL_CLUSTER='%s'%n"
+                  .formatted(cluster.initialCluster()));
+      List<String> later = join(cluster, 2, "--initial-cluster=m0=" + cluster.peerUrl(0));
+      Ctl.expectFailure("m2 isn't one of the initial members", later.toArray(String[]::new));
+    }
+  }
+
+  private static List<String> join(TestCluster cluster, int member, String flag) {
+    return List.of(
+        "member",
+        "join",
+        "--endpoints=" + cluster.clientUrl(0),
+        "--name=m" + member,
+        "--initial-advertise-peer-urls=" + cluster.peerUrl(member),
+        flag.startsWith("--data-dir")
+            ? "--initial-cluster="
+            : "--data-dir=" + cluster.dataDir(member),
+        flag);
+  }
+}

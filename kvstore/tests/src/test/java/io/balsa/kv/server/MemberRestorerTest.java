@@ -1,0 +1,87 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.testkit.disk.FaultyDisk;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class MemberRestorerTest {
+  @TempDir private Path parent;
+
+  /** After this error, the operator may restore again or start another member in the directory. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void failedPublishLeavesNoDirectory(int call) throws IOException {
+    Path draft = Files.createDirectory(parent.resolve("data.restoring"));
+    Files.writeString(draft.resolve("identity"), "");
+    Path target = parent.resolve("data");
+    FaultyDisk disk = new FaultyDisk(Disk.ofSystem());
+    disk.failAt(call, FaultyDisk.Fault.BROKEN, false);
+    assertThatThrownBy(() -> MemberRestorer.publish(disk, draft, target))
+        .isInstanceOf(RestoreException.class)
+        .hasMessageContaining(target.toString())
+        .hasMessageContaining("Input/output error")
+        .hasMessageContaining("The restored data was deleted");
+    assertThat(target).doesNotExist();
+  }
+
+  /** The restore needs no certificates, because it connects to no other member. */
+  @Test
+  void memberWithHttpsUrlIsRestored() throws IOException {
+    Path snapshot = snapshotOfEtcd();
+    String url = "https://127.0.0.1:2380";
+    MemberRestorer.Result restored =
+        MemberRestorer.restore(
+            snapshot,
+            new MemberRestorer.Options(
+                "n1",
+                "n1=" + url,
+                "token",
+                url,
+                Optional.of(parent.resolve("data")),
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                (bytes, total) -> {}));
+    assertThat(restored.dataDir()).isNotEmptyDirectory();
+  }
+
+  @Test
+  void snapshotWithWrongHashIsRestoredOnRequest() throws IOException {
+    Path snapshot = snapshotOfEtcd();
+    byte[] damaged = Files.readAllBytes(snapshot);
+    damaged[damaged.length - 1] ^= 1;
+    Files.write(snapshot, damaged);
+    Path target = parent.resolve("data");
+    String[] restore = {"snapshot", "restore", snapshot.toString(), "--data-dir=" + target};
+    Ctl.expectFailure("its SHA-256 hash doesn't match", restore);
+
+    String[] anyway = Arrays.copyOf(restore, restore.length + 1);
+    anyway[restore.length] = "--skip-hash-check";
+    assertThat(Ctl.expectSuccess(anyway).err()).contains("warning: not verifying the hash");
+    assertThat(target).isNotEmptyDirectory();
+  }
+
+  private Path snapshotOfEtcd() throws IOException {
+    Path snapshot = parent.resolve("snapshot.db");
+    Path packed = Path.of("../engine/src/test/resources/etcd/snapshot-3.7.db.gz");
+    try (InputStream in = new GZIPInputStream(Files.newInputStream(packed))) {
+      Files.copy(in, snapshot);
+    }
+    return snapshot;
+  }
+}

@@ -1,0 +1,248 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseLeasesRequest;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.InputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Moves a running cluster to a standby cluster while clients write. */
+@Timeout(180)
+final class MigrationTest {
+  /** A lease that is granted again after the snapshot, with another TTL. */
+  private static final long REUSED_LEASE = 7;
+
+  @TempDir private Path dir;
+
+  @Test
+  void runningClusterMovesWithoutLosingWrites() throws Exception {
+    try (TestCluster source = TestCluster.start(dir.resolve("source"), 1)) {
+      migrate(source.clientUrl(0));
+    }
+  }
+
+  @Test
+  void runningEtcdMovesWithoutLosingWrites() throws Exception {
+    assumeTrue(EtcdCluster.isOnPath("etcd"), "there is no etcd on the PATH");
+    try (EtcdCluster source = EtcdCluster.start(dir.resolve("source"), 1, List.of())) {
+      migrate("http://" + source.endpoint(0));
+    }
+  }
+
+  private void migrate(String sourceUrl) throws Exception {
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(sourceUrl.replace("http://", "")).usePlaintext().build();
+    TestCluster standby = TestCluster.stopped(dir.resolve("standby"), 1);
+    try {
+      AuthClient source = new AuthClient(channel);
+      long snapshotRevision = fill(source);
+      grant(source, REUSED_LEASE, 600);
+      Path file = dir.resolve("snapshot.db");
+      Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + sourceUrl);
+      var unusedRevocation =
+          source.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(REUSED_LEASE).build());
+      grant(source, REUSED_LEASE, 3600);
+      long lease = grant(source, 0, 3600);
+      var unused =
+          source.kv().put(put("leased", "after the snapshot").toBuilder().setLease(lease).build());
+
+      Ctl.expectSuccess(
+          "snapshot",
+          "restore",
+          file.toString(),
+          "--standby",
+          "--name=m0",
+          "--initial-cluster=" + standby.initialCluster(),
+          "--initial-advertise-peer-urls=" + standby.peerUrl(0),
+          "--data-dir=" + standby.dataDir(0));
+      standby.restartAll();
+      String[] migrate = {
+        "migrate", "--from=" + sourceUrl, "--endpoints=" + standby.clientUrl(0), "--dry-run"
+      };
+      try (MemberClient target = new MemberClient(standby, 0)) {
+        MemberClient.assertFails(KvError.STANDBY, () -> target.put("key", "too early"));
+        assertThat(Ctl.expectSuccess(migrate).out())
+            .contains("is at revision " + snapshotRevision + " of " + (snapshotRevision + 1));
+        assertThat(target.get("leased")).isEqualTo("absent");
+      }
+      followThroughRestart(source, standby, Arrays.copyOf(migrate, 3));
+      migrate[3] = "--finish";
+      try (MemberClient target = new MemberClient(standby, 0)) {
+        checkPromotion(source, standby, target, snapshotRevision, migrate);
+      }
+    } finally {
+      standby.close();
+      channel.shutdownNow();
+    }
+  }
+
+  /** The command connects again after the standby cluster was down, and can be interrupted. */
+  private static void followThroughRestart(AuthClient source, TestCluster standby, String[] follow)
+      throws Exception {
+    Thread follower = new Thread(() -> Ctl.run(follow), "follower");
+    follower.start();
+    try (MemberClient target = new MemberClient(standby, 0)) {
+      standby.await(() -> target.get("leased").equals("after the snapshot"));
+    }
+    standby.stop(0);
+    var unused = source.kv().put(put("key", "while the standby cluster is down"));
+    standby.restart(0);
+    try (MemberClient target = new MemberClient(standby, 0)) {
+      standby.await(() -> target.get("key").startsWith("while"));
+    }
+    follower.interrupt();
+    follower.join();
+  }
+
+  /** @param from the revision of the snapshot */
+  private static void checkPromotion(
+      AuthClient source, TestCluster standby, MemberClient target, long from, String[] migrate)
+      throws Exception {
+    BlockingQueue<WatchResponse> watched = watch(target, from + 1);
+    CompletableFuture<Integer> writer =
+        CompletableFuture.supplyAsync(() -> writeUntilBlocked(source));
+    finishAfterConfirmation(standby, migrate, writer);
+    int acknowledged = writer.get(30, TimeUnit.SECONDS);
+    assertThat(acknowledged).isPositive();
+    assertThat(target.get("load")).isEqualTo(Integer.toString(acknowledged));
+    assertThat(target.get("leased")).isEqualTo("after the snapshot");
+    assertThat(target.leases())
+        .containsExactlyInAnyOrderElementsOf(
+            source
+                .lease()
+                .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
+                .getLeasesList()
+                .stream()
+                .map(status -> status.getID())
+                .toList());
+    LeaseTimeToLiveRequest reused = LeaseTimeToLiveRequest.newBuilder().setID(REUSED_LEASE).build();
+    assertThat(target.lease().leaseTimeToLive(reused).getGrantedTTL()).isEqualTo(3600);
+
+    long next = target.put("key", "written to the new cluster");
+    assertThat(next).isEqualTo(from + 2 + acknowledged + 1);
+    List<Long> revisions = new ArrayList<>();
+    while (revisions.isEmpty() || revisions.get(revisions.size() - 1) < next) {
+      WatchResponse response = watched.poll(30, TimeUnit.SECONDS);
+      assertThat(response).as("after revisions %s", revisions).isNotNull();
+      for (Event event : response.getEventsList()) {
+        revisions.add(event.getKv().getModRevision());
+      }
+    }
+    for (int i = 0; i < revisions.size(); i++) {
+      assertThat(revisions.get(i)).isEqualTo(from + 1 + i);
+    }
+    assertThat(Ctl.expectSuccess(migrate).out())
+        .as("a repeated --finish")
+        .contains("is already promoted", "Both clusters have the same data at revision");
+    Ctl.expectFailure("this isn't a standby cluster", Arrays.copyOf(migrate, 3));
+  }
+
+  private static void finishAfterConfirmation(
+      TestCluster standby, String[] migrate, CompletableFuture<Integer> writer) throws Exception {
+    List<String> confirmed = new ArrayList<>(List.of(migrate));
+    confirmed.add("--confirm");
+    Ctl refused = Ctl.run(InputStream.nullInputStream(), Map.of(), confirmed);
+    assertThat(refused.exitCode()).isEqualTo(1);
+    assertThat(refused.err()).contains("ended without a confirmation");
+    assertThat(writer).isNotDone();
+
+    try (PipedOutputStream keyboard = new PipedOutputStream();
+        PipedInputStream in = new PipedInputStream(keyboard)) {
+      StringWriter out = new StringWriter();
+      Thread command = Ctl.start(in, out, confirmed.toArray(String[]::new));
+      standby.await(() -> out.toString().contains("Press Enter"));
+      assertThat(out.toString()).contains("Both clusters have the same data at revision");
+      assertThat(writer).isNotDone();
+
+      keyboard.write('\n');
+      command.join();
+      assertThat(out.toString()).contains("accepts writes after revision");
+    }
+  }
+
+  /** Returns the last revision. */
+  private static long fill(AuthClient source) {
+    grant(source, 0, 3600);
+    for (int i = 0; i < 40; i++) {
+      var unused = source.kv().put(put("key" + i % 7, "value" + i));
+    }
+    return source
+        .kv()
+        .deleteRange(
+            DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key3")).build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private static long grant(AuthClient client, long id, long ttlSeconds) {
+    return client
+        .lease()
+        .withWaitForReady()
+        .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds).build())
+        .getID();
+  }
+
+  /** Returns the last acknowledged value. */
+  private static int writeUntilBlocked(AuthClient source) {
+    int acknowledged = 0;
+    try {
+      while (true) {
+        var unused = source.kv().put(put("load", Integer.toString(acknowledged + 1)));
+        acknowledged++;
+      }
+    } catch (StatusRuntimeException e) {
+      assertThat(e.getStatus().getDescription()).isEqualTo(KvError.CORRUPT_CLUSTER.text());
+      return acknowledged;
+    }
+  }
+
+  private static PutRequest put(String key, String value) {
+    return MemberClient.putRequest(key, value);
+  }
+
+  private static BlockingQueue<WatchResponse> watch(MemberClient client, long from) {
+    BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
+    WatchGrpc.newStub(client.channel())
+        .watch(new QueueingObserver<>(responses))
+        .onNext(
+            WatchRequest.newBuilder()
+                .setCreateRequest(
+                    WatchCreateRequest.newBuilder()
+                        .setKey(MemberClient.ZERO)
+                        .setRangeEnd(MemberClient.ZERO)
+                        .setStartRevision(from))
+                .build());
+    return responses;
+  }
+}

@@ -1,0 +1,105 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.model.MemberId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The metrics that existing alert rules and dashboards for etcd read. */
+@Timeout(120)
+final class MixinMetricsTest {
+  private static final Pattern METRIC =
+      Pattern.compile("\\b(balsa|etcd|grpc_server|jvm|process)_[a-z_]+");
+  private static final String RTT = "etcd_network_peer_round_trip_time_seconds";
+
+  /** Members measure round trips when they compare their states. */
+  private static final MemberComponents FREQUENT_CHECKS =
+      new MemberComponents() {
+        @Override
+        public Duration consistencyCheckInterval() {
+          return Duration.ofMillis(50);
+        }
+      };
+
+  @Test
+  void memberExposesAllMetricsOfEtcdsMixin(@TempDir Path dir) throws Exception {
+    try (TestCluster cluster = TestCluster.stopped(dir, 2);
+        KvServer first =
+            KvServer.start(
+                cluster.config(0, "--metrics=extensive", "--balsa-prefix-quotas=key=1MiB"),
+                FREQUENT_CHECKS);
+        KvServer second = KvServer.start(cluster.config(1), FREQUENT_CHECKS);
+        MemberClient client = new MemberClient(cluster, 0)) {
+      first.ready().get(30, TimeUnit.SECONDS);
+      second.ready().get(30, TimeUnit.SECONDS);
+      client.put("key", "value");
+      URI metrics = URI.create(cluster.clientUrl(0) + "/metrics");
+      cluster.await(() -> read(metrics).contains(RTT));
+
+      List<String> lines = read(metrics).lines().filter(line -> !line.startsWith("#")).toList();
+      assertThat(lines.stream().map(line -> line.split("[{ ]")[0]))
+          .containsAll(namesInMixin())
+          .containsAll(namesIn("balsa-alerts.yaml"))
+          .containsAll(namesIn("balsa-dashboard.json"));
+      String peer = "\"" + MemberId.of(second.node().status().self()) + "\"";
+      assertThat(figure(lines, RTT + "_count{To=" + peer + "}")).isPositive();
+      assertThat(figure(lines, RTT + "_sum{To=" + peer + "}")).isBetween(1e-6, 30.0);
+      assertThat(figure(lines, "etcd_network_peer_sent_bytes_total{To=" + peer + "}")).isPositive();
+      assertThat(figure(lines, "etcd_network_peer_received_bytes_total{From=" + peer + "}"))
+          .isPositive();
+      assertThat(figure(lines, "etcd_disk_wal_fsync_duration_seconds_count")).isPositive();
+      assertThat(figure(lines, "etcd_disk_backend_commit_duration_seconds_count")).isPositive();
+      assertThat(figure(lines, "etcd_network_client_grpc_received_bytes_total"))
+          .isGreaterThan("keyvalue".length());
+    }
+  }
+
+  private static double figure(List<String> lines, String name) {
+    return lines.stream()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length() + 1)))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("no metric " + name));
+  }
+
+  private static String read(URI url) {
+    try (var body = url.toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the names of all metrics in a file that operators load into their monitoring. */
+  private static Set<String> namesIn(String file) throws IOException {
+    String queries =
+        Files.readAllLines(Path.of("../packaging/monitoring", file)).stream()
+            .filter(line -> line.strip().matches("\"?expr\"?: .*"))
+            .collect(Collectors.joining("\n"));
+    Set<String> names = new TreeSet<>();
+    METRIC.matcher(queries).results().forEach(found -> names.add(found.group()));
+    assertThat(names).hasSizeGreaterThan(10);
+    return names;
+  }
+
+  private static List<String> namesInMixin() throws IOException {
+    return Files.readAllLines(Path.of("src/test/resources/etcd/mixin-metrics.txt")).stream()
+        .filter(line -> !line.startsWith("#"))
+        .toList();
+  }
+}

@@ -1,0 +1,188 @@
+package io.balsa.kv.server;
+
+import static io.balsa.kv.server.MemberClient.assertFails;
+import static io.balsa.kv.server.MemberClient.putRequest;
+import static io.balsa.kv.server.MemberClient.rangeRequest;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnRequest;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Rate limits of clients and quotas of key prefixes. */
+@Timeout(120)
+final class QuotaTest {
+  private static final String QUOTAS = "--balsa-prefix-quotas=ada/=100,shared=10";
+
+  /** With one call per second, this many calls pass only if each of them takes a second. */
+  private static final int CALLS_MAX = 60;
+
+  @TempDir private Path dir;
+
+  private static String value(int bytes) {
+    return "x".repeat(bytes);
+  }
+
+  private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+    return HttpClient.newBuilder()
+        .version(HttpClient.Version.HTTP_1_1)
+        .build()
+        .send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static String metrics(TestCluster cluster) {
+    try {
+      return send(HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/metrics"))).body();
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void fullPrefixAcceptsOnlyWritesThatDoNotEnlargeIt() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS);
+        MemberClient client = new MemberClient(cluster, 0)) {
+      client.put("ada/1", value(45));
+      client.put("ada/2", value(45));
+      assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/3", ""));
+      assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/1", value(46)));
+      TxnRequest inFailureBranch =
+          TxnRequest.newBuilder()
+              .addFailure(RequestOp.newBuilder().setRequestPut(putRequest("ada/3", "")))
+              .build();
+      assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.kv().txn(inFailureBranch));
+      assertThat(client.get("ada/3")).isEqualTo("absent");
+
+      client.put("ada/1", value(45));
+      client.put("other", value(1000));
+      DeleteRangeRequest delete =
+          DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("ada/2")).build();
+      assertThat(client.kv().deleteRange(delete).getDeleted()).isOne();
+      client.put("ada/3", value(40));
+      assertThat(metrics(cluster))
+          .contains(
+              "balsa_client_rejections_total{reason=\"prefix_quota\"} 3",
+              "balsa_prefix_used_bytes{prefix=\"ada/\"} 95",
+              "balsa_prefix_quota_bytes{prefix=\"ada/\"} 100");
+    }
+  }
+
+  @Test
+  void rejectedWritesDoNotCountTowardsTheQuotaOfTheStore() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS, "--quota-backend-bytes=1500000");
+        MemberClient client = new MemberClient(cluster, 0)) {
+      for (int put = 0; put < 20; put++) {
+        assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/1", value(1_000_000)));
+      }
+    }
+  }
+
+  @Test
+  void quotaCoversKeysThatExistedBeforeIt() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+      try (MemberClient client = new MemberClient(cluster, 0)) {
+        client.put("ada/1", value(995));
+      }
+      cluster.stop(0);
+      cluster.restart(0, QUOTAS);
+      cluster.await(
+          () -> metrics(cluster).contains("balsa_prefix_used_bytes{prefix=\"ada/\"} 1000"));
+      try (MemberClient client = new MemberClient(cluster, 0)) {
+        assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/2", ""));
+        client.put("ada/1", value(500));
+      }
+    }
+  }
+
+  @Test
+  void userWithoutPermissionLearnsNothingAboutSizes() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS);
+        MemberClient client = new MemberClient(cluster, 0)) {
+      client.put("shared", value(4));
+      AuthClient anonymous = new AuthClient(client.channel());
+      anonymous.enableAuth();
+      AuthClient ada = anonymous.as("ada");
+      for (int bytes : new int[] {4, 5}) {
+        assertFails(
+            KvError.PERMISSION_DENIED, () -> ada.kv().put(putRequest("shared", value(bytes))));
+      }
+    }
+  }
+
+  @Test
+  void eachUserHasItsOwnRateLimit() throws Exception {
+    try (TestCluster cluster =
+            TestCluster.start(dir, 1, "--balsa-client-rate-limits=*=1,root=unlimited");
+        MemberClient client = new MemberClient(cluster, 0)) {
+      AuthClient anonymous = new AuthClient(client.channel());
+      AuthClient root = anonymous.enableAuth();
+      AuthClient ada = anonymous.as("ada");
+      long lease =
+          ada.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(100).build()).getID();
+      AtomicInteger puts = new AtomicInteger();
+      assertFails(
+          KvError.TOO_MANY_REQUESTS,
+          () -> {
+            while (puts.get() < CALLS_MAX && ada.kv().put(putRequest("ada/1", "")).hasHeader()) {
+              puts.incrementAndGet();
+            }
+          });
+
+      assertThat(
+              ada.lease()
+                  .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build())
+                  .hasHeader())
+          .isTrue();
+      for (int call = 0; call < CALLS_MAX; call++) {
+        assertThat(root.kv().range(rangeRequest("ada/1")).getHeader().getRevision())
+            .as("the rejected put has no effect")
+            .isEqualTo(1 + puts.get());
+      }
+      assertThat(metrics(cluster))
+          .contains("balsa_client_rejections_total{reason=\"rate_limit\"} 1");
+    }
+  }
+
+  @Test
+  void jsonRequestsCountTowardsTheSameLimit() throws Exception {
+    try (TestCluster cluster = TestCluster.start(dir, 1, "--balsa-client-rate-limits=*=1");
+        MemberClient client = new MemberClient(cluster, 0)) {
+      HttpRequest.Builder range =
+          HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/v3/kv/range"))
+              .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"YQ==\"}"));
+      assertThat(send(range).statusCode()).isEqualTo(200);
+      assertThat(List.of(1, 2, 3))
+          .as(
+              "a JSON request is rejected after a gRPC call, although the last one was over a second ago")
+          .anySatisfy(
+              attempt -> {
+                cluster.await(() -> isAccepted(client));
+                cluster.await(() -> isAccepted(client));
+                assertThat(send(range).statusCode()).isEqualTo(429);
+              });
+    }
+  }
+
+  private static boolean isAccepted(MemberClient client) {
+    try {
+      return client.get("a").equals("absent");
+    } catch (StatusRuntimeException e) {
+      return false;
+    }
+  }
+}

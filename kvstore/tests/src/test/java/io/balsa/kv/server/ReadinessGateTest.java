@@ -1,0 +1,236 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.AuthGrpc;
+import io.balsa.kv.proto.ClusterGrpc;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.LeaseGrpc;
+import io.balsa.kv.proto.MaintenanceGrpc;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.election.ElectionGrpc;
+import io.balsa.kv.proto.lock.LockGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member serves no client between its start and the moment at which it has caught up with a leader. */
+@Timeout(120)
+final class ReadinessGateTest {
+  private static final String[] FAST = {"--heartbeat-interval=10", "--election-timeout=100"};
+  private static final String WAITS = "this member isn't ready: it waits for a leader";
+  private static final RangeRequest LOCAL_READ =
+      MemberClient.rangeRequest("k").toBuilder().setSerializable(true).build();
+
+  @TempDir private Path dir;
+  private TestCluster cluster;
+
+  @BeforeEach
+  void startOneOfThree() throws Exception {
+    cluster = TestCluster.startFirstOf(dir, 3, FAST);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void everyCallIsRefusedOnEveryChannel() throws Exception {
+    try (MemberClient client = new MemberClient(cluster, 0)) {
+      Map<String, CompletableFuture<Status>> calls = new TreeMap<>();
+      for (MethodDescriptor<?, ?> method : allMethods().toList()) {
+        String name = method.getFullMethodName();
+        calls.put(name, callEmpty(client.channel(), method, new Metadata()));
+        calls.put(
+            name + " in process", callEmpty(cluster.member(0).channel(), method, new Metadata()));
+      }
+      HttpResponse<String> json =
+          send(
+              request("/v3/kv/range")
+                  .POST(
+                      HttpRequest.BodyPublishers.ofString(
+                          "{\"key\":\"aw==\",\"serializable\":true}")));
+
+      assertThat(json.statusCode()).isEqualTo(503);
+      assertThat(json.body()).contains("waits for a leader");
+      calls.forEach(
+          (name, call) -> {
+            assertThat(call.join().getCode()).as(name).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(call.join().getDescription()).as(name).contains(WAITS);
+          });
+    }
+  }
+
+  @Test
+  void probesAndMetricsSayWhy() throws Exception {
+    assertThat(send(request("/livez")).statusCode()).isEqualTo(200);
+    assertThat(send(request("/version")).statusCode()).isEqualTo(200);
+    assertThat(send(request("/metrics")).body()).contains("\nbalsa_server_ready 0");
+    for (String probe : new String[] {"/health", "/health?serializable=true", "/readyz"}) {
+      HttpResponse<String> response = send(request(probe));
+      assertThat(response.statusCode()).as(probe).isEqualTo(503);
+      assertThat(response.body()).as(probe).contains(WAITS);
+    }
+
+    cluster.restartAll();
+    assertThat(send(request("/metrics")).body()).contains("\nbalsa_server_ready 1");
+    assertThat(send(request("/readyz")).statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void goClientGetsTheTextAfterWhichItRepeatsWrites() throws Exception {
+    Channel channel = cluster.member(0).channel();
+
+    assertThat(callEmpty(channel, KVGrpc.getPutMethod(), goClient()).get().getDescription())
+        .isEqualTo("there is no connection available");
+    assertThat(
+            callEmpty(channel, MaintenanceGrpc.getStatusMethod(), goClient())
+                .get()
+                .getDescription())
+        .contains(WAITS);
+  }
+
+  @Test
+  void balsactlSaysWhy() {
+    String endpoint = "--endpoints=" + cluster.clientUrl(0);
+    Ctl.expectFailure(WAITS, "get", "k", endpoint, "--command-timeout=30s");
+    Ctl.expectFailure(
+        WAITS, "get", "k", endpoint + "," + cluster.clientUrl(1), "--command-timeout=30s");
+  }
+
+  @Test
+  void balsactlContinuesWithNextEndpoint(@TempDir Path other) throws Exception {
+    try (TestCluster ready = TestCluster.start(other, 1)) {
+      String endpoints = "--endpoints=" + cluster.clientUrl(0) + "," + ready.clientUrl(0);
+      Ctl.expectSuccess("put", "k", "v", endpoints, "--command-timeout=30s");
+    }
+  }
+
+  @Test
+  void heldCallIsCheckedAgainstTheUsersThatTheMemberHasMissed() throws Exception {
+    cluster.restartAll();
+    cluster.stop(0);
+    try (MemberClient other = new MemberClient(cluster, 1)) {
+      cluster.leader();
+      other.put("k", "secret");
+      var unused = new AuthClient(other.channel()).enableAuth();
+    }
+    cluster.stop(1);
+    cluster.stop(2);
+    cluster.restartWithoutWaiting(0);
+    Channel channel = cluster.member(0).channel();
+    CompletableFuture<Status> read = call(channel, KVGrpc.getRangeMethod(), LOCAL_READ);
+
+    cluster.restartWithoutWaiting(1);
+    while (read.get().getCode() == Status.Code.UNAVAILABLE) {
+      read = call(channel, KVGrpc.getRangeMethod(), LOCAL_READ);
+    }
+
+    assertThat(read.get().getDescription()).isEqualTo(KvError.USER_EMPTY.text());
+  }
+
+  @Test
+  void memberServesItsReplayedStateWithoutLeaderOnRequest(@TempDir Path other) throws Exception {
+    try (TestCluster idle = TestCluster.start(other, 3)) {
+      int follower = (idle.leader() + 1) % 3;
+      try (MemberClient client = new MemberClient(idle, follower)) {
+        client.put("k", "v");
+      }
+      for (int i = 0; i < 3; i++) {
+        idle.stop((follower + i) % 3);
+      }
+      try (KvServer alone = KvServer.start(idle.config(follower, "--balsa-serve-after-replay"))) {
+        idle.await(() -> call(alone.channel(), KVGrpc.getRangeMethod(), LOCAL_READ).join().isOk());
+        assertThat(KVGrpc.newBlockingStub(alone.channel()).range(LOCAL_READ).getCount())
+            .isEqualTo(1);
+      }
+    }
+  }
+
+  private static Stream<MethodDescriptor<?, ?>> allMethods() {
+    return Stream.of(
+            KVGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            AdminGrpc.getServiceDescriptor())
+        .flatMap(service -> service.getMethods().stream());
+  }
+
+  private static Metadata goClient() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
+    return headers;
+  }
+
+  private static <Q, R> CompletableFuture<Status> callEmpty(
+      Channel channel, MethodDescriptor<Q, R> method, Metadata headers) {
+    return call(channel, method, method.parseRequest(InputStream.nullInputStream()), headers);
+  }
+
+  private static <Q, R> CompletableFuture<Status> call(
+      Channel channel, MethodDescriptor<Q, R> method, Q request) {
+    return call(channel, method, request, new Metadata());
+  }
+
+  /** Completes with the call's status, or with OK at its first response. */
+  private static <Q, R> CompletableFuture<Status> call(
+      Channel channel, MethodDescriptor<Q, R> method, Q request, Metadata headers) {
+    CompletableFuture<Status> result = new CompletableFuture<>();
+    ClientCall<Q, R> call =
+        channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS));
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(R response) {
+            result.complete(Status.OK);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            result.complete(status);
+          }
+        },
+        headers);
+    call.request(1);
+    call.sendMessage(request);
+    call.halfClose();
+    return result;
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + path));
+  }
+
+  private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {
+    return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+}
