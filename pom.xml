@@ -51,7 +51,7 @@
 
     <!-- The public address of the repository. A release fails until it is set. -->
     <project.home>https://example.invalid/balsa</project.home>
-    <!-- Modules that are published override this property; see docs/releasing.md. -->
+    <!-- Modules that are published override this property; see docs/internals/releasing.md. -->
     <publishing.skip>true</publishing.skip>
     <!-- Packages that Java can't hide, because their modules have no descriptor. They are left out of the Javadoc. -->
     <internal.packages>io.balsa.raft.driver:io.balsa.raft.failpoint:io.balsa.raft.file.disk:io.balsa.raft.file.log:io.balsa.raft.invariant:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.storage.rocksdb.layout:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
@@ -563,7 +563,7 @@
     </profile>
 
     <!--
-      Builds everything that Maven Central needs, in target/bundle; see docs/releasing.md. Only modules with
+      Builds everything that Maven Central needs, in target/bundle; see docs/internals/releasing.md. Only modules with
       publishing.skip=false take part.
     -->
     <profile>

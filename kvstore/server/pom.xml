@@ -158,7 +158,7 @@
   </build>
 
   <profiles>
-    <!-- What embedding applications need of the published files; see docs/releasing.md. -->
+    <!-- What embedding applications need of the published files; see docs/internals/releasing.md. -->
     <profile>
       <id>release</id>
       <build>

@@ -1,4 +1,4 @@
-# Prometheus alerts for Balsa. docs/operations.md describes what to do about each of them.
+# Prometheus alerts for Balsa. docs/store/monitoring.md describes what to do about each of them.
 #
 # Scrape each cluster as a job of its own whose name contains "balsa". The alerts of etcd's monitoring mixin also work for Balsa; don't
 # load both, because many of them overlap.

@@ -11,7 +11,7 @@ replicas: 3
 # The number of members with which the cluster was installed. Never change it.
 initialReplicas: 3
 
-# Additional settings of all members, by environment variable. See docs/flags.md.
+# Additional settings of all members, by environment variable. See docs/reference/flags.md.
 settings:
   ETCD_AUTO_COMPACTION_RETENTION: "0"
   # ETCD_QUOTA_BACKEND_BYTES: "8589934592"

@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks {@code docs/etcd-compatibility.md} against the tests and etcdctl scripts. */
+/** Checks {@code docs/reference/etcd-compatibility.md} against the tests and etcdctl scripts. */
 final class CompatibilityPageTest {
   private static final Path ROOT = Path.of("../..");
-  private static final Path PAGE = ROOT.resolve("docs/etcd-compatibility.md");
+  private static final Path PAGE = ROOT.resolve("docs/reference/etcd-compatibility.md");
   private static final Path RESOURCES = Path.of("src/test/resources");
 
   private static final Pattern TEST = Pattern.compile("`([A-Z]\\w*Test)(?:#(\\w+))?`");

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the traps are complete and that every test named in the documents exists. */
 final class TrapsTest {
-  private static final Path DOCS = HouseRulesTest.ROOT.resolve("docs");
-  private static final Path TRAPS_LIST = DOCS.resolve("protocol/traps.md");
+  private static final Path DOCS = HouseRulesTest.ROOT.resolve("docs/internals");
+  private static final Path TRAPS_LIST = DOCS.resolve("traps.md");
   private static final Path KIT = HouseRulesTest.ROOT.resolve("raft-core/testkit/src");
 
   /** The number of traps per letter. */
@@ -85,7 +85,7 @@ final class TrapsTest {
     List<String> missing = new ArrayList<>();
     List<String> named = new ArrayList<>();
     testsByTrap().values().forEach(tests -> named.addAll(code(tests)));
-    for (String line : Files.readAllLines(DOCS.resolve("protocol/etcd-scripts.md"))) {
+    for (String line : Files.readAllLines(DOCS.resolve("etcd-scripts.md"))) {
       if (line.startsWith("| `")) {
         named.addAll(code(line.substring(line.lastIndexOf(" | "))));
       }
@@ -95,7 +95,7 @@ final class TrapsTest {
         named.addAll(code(line.substring(line.lastIndexOf(" | "))));
       }
     }
-    for (String paragraph : Files.readString(DOCS.resolve("DIVERGENCE.md")).split("\n\n")) {
+    for (String paragraph : Files.readString(DOCS.resolve("divergence.md")).split("\n\n")) {
       String[] tests = paragraph.split("\\*Tests\\*:");
       named.addAll(code(tests.length > 1 ? tests[1] : ""));
     }

@@ -41,7 +41,7 @@ import picocli.CommandLine.HelpCommand;
     footer = {
       "",
       "All commands accept --quick for a short run, and --json FILE for one line per result.",
-      "docs/benchmarks.md explains the figures."
+      "docs/reference/benchmarks.md explains the figures."
     })
 public final class BenchMain {
   BenchMain() {}

@@ -34,7 +34,7 @@ public final class CounterExample implements Callable<Integer> {
       paramLabel = "DIR",
       description = {
         "Encrypts the connections of NAME. DIR contains ca.pem, NAME.pem and NAME.key.",
-        "docs/embedding-tls.md shows how to create them."
+        "docs/library/tls.md shows how to create them."
       })
   private @Nullable Path certificates;
 

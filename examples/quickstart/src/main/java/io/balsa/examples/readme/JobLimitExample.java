@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** A time limit for the jobs of {@link JobQueueExample}. docs/embedding.md contains the code between the markers. */
+/** A time limit for the jobs of {@link JobQueueExample}. docs/library/replicated-objects.md contains the code between the markers. */
 public final class JobLimitExample {
   private JobLimitExample() {}
 

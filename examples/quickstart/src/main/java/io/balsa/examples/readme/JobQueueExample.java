@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A replicated job queue. docs/embedding.md contains the code between the markers. */
+/** A replicated job queue. docs/library/replicated-objects.md contains the code between the markers. */
 public final class JobQueueExample {
   private JobQueueExample() {}
 

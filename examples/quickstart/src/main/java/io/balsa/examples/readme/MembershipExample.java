@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** The examples of docs/embedding.md for preferred leaders and witnesses. */
+/** The examples of docs/library/members.md for preferred leaders and witnesses. */
 final class MembershipExample {
   private MembershipExample() {}
 

@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executors;
 
-/** Recognizes repeated requests of clients. docs/embedding.md contains the code between the markers. */
+/** Recognizes repeated requests of clients. docs/library/replicated-objects.md contains the code between the markers. */
 public final class OrdersExample {
   private OrdersExample() {}
 

@@ -13,7 +13,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The counter of {@link EmbeddingExample} with TLS. docs/embedding-tls.md contains the code between the markers. */
+/** The counter of {@link EmbeddingExample} with TLS. docs/library/tls.md contains the code between the markers. */
 public final class TlsExample {
   private TlsExample() {}
 

@@ -23,7 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Manages members with the commands of docs/embedding.md. */
+/** Manages members with the commands of docs/library/members.md. */
 @Timeout(120)
 class AdminTest {
   private static final NodeId N1 = NodeId.of("n1");

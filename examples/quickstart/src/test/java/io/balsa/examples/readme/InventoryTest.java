@@ -8,7 +8,7 @@ import io.balsa.kv.embedded.Txn;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A test with the embedded store. docs/embedding.md contains the code between the markers. */
+/** A test with the embedded store. docs/store/embedded.md contains the code between the markers. */
 class InventoryTest {
 
   // example:store-test

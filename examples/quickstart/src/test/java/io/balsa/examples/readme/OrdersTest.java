@@ -23,7 +23,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Runs the orders of docs/embedding.md. */
+/** Runs the orders of docs/library/replicated-objects.md. */
 class OrdersTest {
   // example:memory-node
   /** Starts a node without files and sockets. All nodes of a test share the network. */

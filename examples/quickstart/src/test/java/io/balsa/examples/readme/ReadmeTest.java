@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,27 +36,27 @@ class ReadmeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "README.md, embedding, main/java/io/balsa/examples/readme/EmbeddingExample.java",
-    "README.md, state-machine, main/java/io/balsa/examples/readme/EmbeddingExample.java",
-    "README.md, session, main/java/io/balsa/examples/readme/SessionExample.java",
-    "docs/embedding.md, job-queue, main/java/io/balsa/examples/readme/JobQueueExample.java",
-    "docs/embedding.md, job-node, main/java/io/balsa/examples/readme/JobQueueExample.java",
-    "docs/embedding.md, job-limit, main/java/io/balsa/examples/readme/JobLimitExample.java",
-    "docs/embedding.md, job-timeout, main/java/io/balsa/examples/readme/JobLimitExample.java",
-    "docs/embedding.md, orders, main/java/io/balsa/examples/readme/OrdersExample.java",
-    "docs/embedding.md, order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
-    "docs/embedding.md, memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
-    "docs/embedding.md, follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
-    "docs/embedding.md, priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
-    "docs/embedding.md, witness, main/java/io/balsa/examples/readme/MembershipExample.java",
-    "docs/embedding.md, job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
-    "docs/embedding.md, store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
-    "docs/embedding-tls.md, tls, main/java/io/balsa/examples/readme/TlsExample.java",
-    "README.md, simulation, test/java/io/balsa/examples/readme/CounterSimulationTest.java"
+    "embedding, main/java/io/balsa/examples/readme/EmbeddingExample.java",
+    "state-machine, main/java/io/balsa/examples/readme/EmbeddingExample.java",
+    "session, main/java/io/balsa/examples/readme/SessionExample.java",
+    "job-queue, main/java/io/balsa/examples/readme/JobQueueExample.java",
+    "job-node, main/java/io/balsa/examples/readme/JobQueueExample.java",
+    "job-limit, main/java/io/balsa/examples/readme/JobLimitExample.java",
+    "job-timeout, main/java/io/balsa/examples/readme/JobLimitExample.java",
+    "orders, main/java/io/balsa/examples/readme/OrdersExample.java",
+    "order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
+    "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
+    "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
+    "priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
+    "witness, main/java/io/balsa/examples/readme/MembershipExample.java",
+    "job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
+    "store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
+    "tls, main/java/io/balsa/examples/readme/TlsExample.java",
+    "simulation, test/java/io/balsa/examples/readme/CounterSimulationTest.java"
   })
-  void pageQuotesCompiledCode(String page, String region, Path source) throws IOException {
+  void pageQuotesCompiledCode(String region, Path source) throws IOException {
     Path root = Installation.rootDir();
-    String text = Files.readString(root.resolve(page));
+    String text = pages();
     String example = Files.readString(root.resolve("examples/quickstart/src").resolve(source));
 
     String quoted = between(text, "<!-- example:" + region + " -->\n```java\n", "```");
@@ -67,26 +68,22 @@ class ReadmeTest {
   /** Readers without an IDE need the imports. The types of the examples themselves have none. */
   @ParameterizedTest
   @CsvSource({
-    "README.md, embedding state-machine, main/java/io/balsa/examples/readme/EmbeddingExample.java",
-    "README.md, session, main/java/io/balsa/examples/readme/SessionExample.java",
-    "README.md, simulation, test/java/io/balsa/examples/readme/CounterSimulationTest.java",
-    "docs/embedding.md, job-queue job-node,"
-        + " main/java/io/balsa/examples/readme/JobQueueExample.java",
-    "docs/embedding.md, job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
-    "docs/embedding.md, store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
-    "docs/embedding.md, job-limit job-timeout,"
-        + " main/java/io/balsa/examples/readme/JobLimitExample.java",
-    "docs/embedding.md, orders order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
-    "docs/embedding.md, memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
-    "docs/embedding.md, follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
-    "docs/embedding.md, priorities witness,"
-        + " main/java/io/balsa/examples/readme/MembershipExample.java",
-    "docs/embedding-tls.md, tls, main/java/io/balsa/examples/readme/TlsExample.java"
+    "embedding state-machine, main/java/io/balsa/examples/readme/EmbeddingExample.java",
+    "session, main/java/io/balsa/examples/readme/SessionExample.java",
+    "simulation, test/java/io/balsa/examples/readme/CounterSimulationTest.java",
+    "job-queue job-node, main/java/io/balsa/examples/readme/JobQueueExample.java",
+    "job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
+    "store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
+    "job-limit job-timeout, main/java/io/balsa/examples/readme/JobLimitExample.java",
+    "orders order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
+    "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
+    "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
+    "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
+    "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })
-  void pageListsTheImportsOfItsExamples(String page, String regions, Path source)
-      throws IOException {
+  void pageListsTheImportsOfItsExamples(String regions, Path source) throws IOException {
     Path root = Installation.rootDir();
-    String text = Files.readString(root.resolve(page));
+    String text = pages();
     List<String> names = List.of(regions.split(" "));
     String code =
         names.stream()
@@ -102,6 +99,18 @@ class ReadmeTest {
     String last = names.get(names.size() - 1);
     assertThat(between(text, "<!-- imports:" + last + " -->\n```java\n", "```").lines())
         .containsExactlyElementsOf(imports);
+  }
+
+  /** Returns the text of the README and of all pages. */
+  private static String pages() throws IOException {
+    Path root = Installation.rootDir();
+    StringBuilder text = new StringBuilder(Files.readString(root.resolve("README.md")));
+    try (Stream<Path> files = Files.walk(root.resolve("docs"))) {
+      for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        text.append(Files.readString(page));
+      }
+    }
+    return text.toString();
   }
 
   private static boolean uses(String code, String name) {

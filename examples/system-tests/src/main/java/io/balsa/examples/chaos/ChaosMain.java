@@ -96,7 +96,7 @@ public final class ChaosMain implements Callable<Integer> {
       names = "--bug",
       paramLabel = "NAME",
       description =
-          "Run a server with a planted bug that the checks must detect; see docs/testing.md.")
+          "Run a server with a planted bug that the checks must detect; see docs/internals/chaos.md.")
   private String bug = "";
 
   @Option(

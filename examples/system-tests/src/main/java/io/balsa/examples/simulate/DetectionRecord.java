@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How a planted bug was detected, according to {@code docs/testing.md}: the violated property, and the number of seeds.
+ * How a planted bug was detected, according to {@code docs/internals/simulator.md}: the violated property, and the number of seeds.
  * {@code --list-bugs} prints these records instead of searching for the bugs again.
  */
 record DetectionRecord(String foundBy, String seeds) {
@@ -23,7 +23,7 @@ record DetectionRecord(String foundBy, String seeds) {
   static Map<String, DetectionRecord> read(Path root) {
     Map<String, DetectionRecord> records = new TreeMap<>();
     try {
-      for (String line : Files.readAllLines(root.resolve("docs/testing.md"))) {
+      for (String line : Files.readAllLines(root.resolve("docs/internals/simulator.md"))) {
         Matcher row = ROW.matcher(line);
         if (row.matches()) {
           records.put(
@@ -32,7 +32,7 @@ record DetectionRecord(String foundBy, String seeds) {
       }
       return records;
     } catch (IOException e) {
-      throw new ExampleException("can't read docs/testing.md: " + e.getMessage(), e);
+      throw new ExampleException("can't read docs/internals/simulator.md: " + e.getMessage(), e);
     }
   }
 }

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/testing.md documents all options of {@code examples/bin/chaos}. */
+/** docs/internals/chaos.md documents all options of {@code examples/bin/chaos}. */
 final class ChaosPageTest {
 
   private static String page() throws IOException {
-    return Files.readString(Installation.rootDir().resolve("docs/testing.md"));
+    return Files.readString(Installation.rootDir().resolve("docs/internals/chaos.md"));
   }
 
   @Test

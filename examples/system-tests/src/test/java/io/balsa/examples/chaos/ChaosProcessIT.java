@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Two short runs of {@code examples/bin/chaos}: one that must pass, and one with a planted bug that must fail. See
- * docs/testing.md.
+ * docs/internals/chaos.md.
  */
 @EnabledOnOs(
     value = OS.LINUX,

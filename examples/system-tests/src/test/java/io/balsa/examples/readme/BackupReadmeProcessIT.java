@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the backup commands quoted in README.md with other ports and directories. */
+/** Runs the backup commands quoted in docs/store/backup.md with other ports and directories. */
 @Timeout(240)
 class BackupReadmeProcessIT {
   private static final String BEGIN = "<!-- example:backup -->\n```\n";
@@ -51,7 +51,7 @@ class BackupReadmeProcessIT {
   }
 
   private String commands(int port) throws IOException {
-    String readme = Files.readString(Installation.rootDir().resolve("README.md"));
+    String readme = Files.readString(Installation.rootDir().resolve("docs/store/backup.md"));
     int begin = readme.indexOf(BEGIN) + BEGIN.length();
     assertThat(begin).isGreaterThan(BEGIN.length());
     String cluster = " --dir=" + dir.resolve("cluster");

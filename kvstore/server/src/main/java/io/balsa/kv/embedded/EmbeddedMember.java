@@ -50,7 +50,7 @@ public final class EmbeddedMember implements AutoCloseable {
   }
 
   /**
-   * Starts a member with the flags of {@code docs/flags.md}. Environment variables are ignored. The member writes its log
+   * Starts a member with the flags of {@code docs/reference/flags.md}. Environment variables are ignored. The member writes its log
    * through SLF4J, so the flags for the log are refused.
    *
    * <p>This method doesn't wait for other members. Until {@link #awaitReady} has returned, calls can fail because there

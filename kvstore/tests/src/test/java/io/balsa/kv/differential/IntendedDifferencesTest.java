@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class IntendedDifferencesTest {
   @Test
   void compatibilityPageListsAllKnownDifferences() throws IOException {
-    String page = Files.readString(Path.of("../../docs/etcd-compatibility.md"));
+    String page = Files.readString(Path.of("../../docs/reference/etcd-compatibility.md"));
     assertThat(page.replaceAll("\\s+", " "))
         .contains(
             Arrays.stream(KnownDifference.values())

@@ -52,11 +52,11 @@ final class BalsactlTest {
     return Ctl.run(arguments.toArray(String[]::new));
   }
 
-  /** Runs the examples in docs/balsactl.md first, because they name revisions. */
+  /** Runs the examples in docs/reference/balsactl.md first, because they name revisions. */
   @Test
   @Order(1)
   void documentedExamplesWork() throws IOException {
-    String page = Files.readString(Path.of("../../docs/balsactl.md"));
+    String page = Files.readString(Path.of("../../docs/reference/balsactl.md"));
     String begin = "<!-- example:balsactl -->\n```\n";
     int start = page.indexOf(begin) + begin.length();
     List<String> commands = page.substring(start, page.indexOf("```", start)).lines().toList();

@@ -49,9 +49,9 @@ final class MemberCommandTest {
     }
   }
 
-  /** Runs the commands for replacing a member in docs/operations.md, in which n3 is the member. */
+  /** Runs the commands for replacing a member in docs/store/operations.md, in which n3 is the member. */
   private static void replaceAsDocumented(TestCluster cluster, int member) throws IOException {
-    String page = Files.readString(Path.of("../../docs/operations.md"));
+    String page = Files.readString(Path.of("../../docs/store/operations.md"));
     String begin = "<!-- example:replace-member -->\n```\n";
     int start = page.indexOf(begin) + begin.length();
     assertThat(start).isGreaterThan(begin.length());

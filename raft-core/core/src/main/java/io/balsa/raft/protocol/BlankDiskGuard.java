@@ -40,7 +40,7 @@ final class BlankDiskGuard {
    * this way. A response with a higher term shows that the group exists. A blank node reports the group's term to other
    * blank nodes, so that they also learn of a group that they can't reach themselves. Once a blank voter knows that the
    * group exists, it asks the leader to demote it to a learner, instead of being refused. The leader needn't know
-   * whether the voter is new or has lost its disk. See docs/DIVERGENCE.md for the combination of failures that this
+   * whether the voter is new or has lost its disk. See docs/internals/divergence.md for the combination of failures that this
    * rule doesn't cover.
    *
    * Members that are added later start as learners, and become voters only after they have acknowledged an entry. If a

@@ -18,7 +18,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * The metrics of a node for Micrometer: {@code new RaftMeters(node).bindTo(registry)}. Needs {@code micrometer-core},
- * which this module doesn't include. {@code docs/embedding.md} lists the metrics.
+ * which this module doesn't include. {@code docs/library/operations.md} lists the metrics.
  */
 public final class RaftMeters implements MeterBinder {
   private static final String PREFIX = "balsa.raft.";

@@ -2,7 +2,7 @@ package io.balsa.raft.recipes;
 
 /**
  * A replicated object whose state can be saved in snapshots. Its state must depend only on the commands; see
- * {@code docs/embedding.md}.
+ * {@code docs/library/replicated-objects.md}.
  *
  * @param <S> the saved state: a record, or any other type of
  *     {@link io.balsa.raft.recipes.format.ValueFormat}. Later versions of a record can have more components at the end,

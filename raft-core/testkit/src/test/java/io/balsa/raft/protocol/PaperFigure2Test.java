@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Figure 2 of the Raft paper, sentence by sentence. {@code docs/DIVERGENCE.md} explains the differences. */
+/** Figure 2 of the Raft paper, sentence by sentence. {@code docs/internals/divergence.md} explains the differences. */
 class PaperFigure2Test {
 
   private static long[] terms(String text) {

@@ -55,7 +55,7 @@ import picocli.CommandLine.Option;
           + " twentieth of the nodes and pods;",
       "P50 and P99 exclude the writes), renewals+lists (lease renewals while ten clients list all"
           + " pods).",
-      "docs/scale.md describes the model."
+      "docs/store/scale.md describes the model."
     })
 public final class KubernetesCommand extends BenchCommand {
   private static final List<Column> COLUMNS =

@@ -99,7 +99,7 @@ final class FlagTableTest {
   /** Rewritten like the scenarios, by {@code ./mvnw -Pfix verify}. */
   @Test
   void pageListsEveryFlag() throws IOException {
-    Path page = Path.of("../../docs/flags.md");
+    Path page = Path.of("../../docs/reference/flags.md");
     String text = Files.readString(page);
     String marker = "<!-- generated from flags.txt -->\n";
     String expected = text.substring(0, text.indexOf(marker)) + marker + tables();
@@ -107,7 +107,7 @@ final class FlagTableTest {
       Files.writeString(page, expected);
     } else {
       assertThat(text)
-          .as("docs/flags.md; rewrite it with -Dscenario.rewrite=true")
+          .as("docs/reference/flags.md; rewrite it with -Dscenario.rewrite=true")
           .isEqualTo(expected);
     }
   }

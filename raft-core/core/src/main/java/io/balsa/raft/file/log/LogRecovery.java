@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *                                                                 cache
  * </pre>
  *
- * <p>Rows K to P are in {@link StoreFormatFile}. docs/recovery.md explains each row and names its test.
+ * <p>Rows K to P are in {@link StoreFormatFile}. docs/internals/recovery.md explains each row and names its test.
  */
 final class LogRecovery {
   private static final int BLOCK_BYTES = 1 << 20;

@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The combination of failures in which a start by majority loses committed entries. {@code docs/DIVERGENCE.md}
+ * The combination of failures in which a start by majority loses committed entries. {@code docs/internals/divergence.md}
  * describes this risk, so a change of the combination must also change that page.
  */
 final class SecondGroupTest {
