@@ -16,6 +16,7 @@ module io.balsa.raft {
   exports io.balsa.raft.memory;
   exports io.balsa.raft.message;
   exports io.balsa.raft.model;
+  exports io.balsa.raft.runtime;
   exports io.balsa.raft.session;
   exports io.balsa.raft.spi;
   exports io.balsa.raft.driver to

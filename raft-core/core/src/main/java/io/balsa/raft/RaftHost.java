@@ -8,7 +8,9 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
@@ -40,10 +42,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public <R> RaftNode<R> openGroup(
       GroupId group, StateMachine<R> stateMachine, Collection<NodeId> initialVoters) {
-    return new RaftNode<>(
-        openGroupDriver(group, stateMachine, Membership.ofVoters(initialVoters)),
-        stateMachine,
-        GroupDriver::close);
+    return openGroup(group, stateMachine, Membership.ofVoters(initialVoters));
   }
 
   /**
@@ -55,8 +54,20 @@ public final class RaftHost implements AutoCloseable {
    */
   public <R> RaftNode<R> openGroup(
       GroupId group, StateMachine<R> stateMachine, Membership initial) {
+    RaftNode<R> node = createGroup(group, stateMachine, initial);
+    node.start();
+    return node;
+  }
+
+  /**
+   * Like {@link #openGroup(GroupId, StateMachine, Membership)}, but doesn't {@linkplain RaftNode#start start} the node.
+   * In between, the application can add listeners and metrics, and pass the node to the objects that its state machine
+   * calls. The recovery may restore a snapshot, but applies no entry.
+   */
+  public <R> RaftNode<R> createGroup(
+      GroupId group, StateMachine<R> stateMachine, Membership initial) {
     return new RaftNode<>(
-        openGroupDriver(group, stateMachine, initial), stateMachine, GroupDriver::close);
+        driver.createGroup(group, stateMachine, initial), stateMachine, GroupDriver::close);
   }
 
   /**
@@ -72,11 +83,6 @@ public final class RaftHost implements AutoCloseable {
 
   HostDriver driver() {
     return driver;
-  }
-
-  <R> GroupDriver<R> openGroupDriver(
-      GroupId group, StateMachine<R> stateMachine, Membership initial) {
-    return driver.openGroup(group, stateMachine, initial);
   }
 
   /**
@@ -95,6 +101,7 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable Transport transport;
     private @Nullable LogStore logStore;
     private @Nullable SnapshotStore snapshotStore;
+    private @Nullable RaftRuntime runtime;
     private RaftConfig config = RaftConfig.DEFAULT;
 
     private Builder(NodeId self) {
@@ -126,19 +133,38 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Sets the source of time, randomness and threads. It must outlive the host, which doesn't close it. Default: a
+     * {@link ThreadRuntime} of the host's own.
+     */
+    public Builder runtime(RaftRuntime runtime) {
+      this.runtime = runtime;
+      return this;
+    }
+
+    /**
      * Starts the host. If the transport can't start, the transport and the stores are closed.
      *
      * @throws io.balsa.raft.model.InvalidConfigException if the transport or a store wasn't set, if the log belongs
      *     to a node with another id, or if the transport can't listen
      */
     public RaftHost start() {
+      if (runtime != null) {
+        return start(runtime, () -> {});
+      }
+      ThreadRuntime own = new ThreadRuntime();
+      return start(own, own::close);
+    }
+
+    private RaftHost start(RaftRuntime on, Runnable onEnd) {
       return new RaftHost(
           HostDriver.start(
               self,
               config,
               required(transport, "transport"),
               required(logStore, "logStore"),
-              required(snapshotStore, "snapshotStore")));
+              required(snapshotStore, "snapshotStore"),
+              on,
+              onEnd));
     }
 
     private static <T> T required(@Nullable T value, String name) {

@@ -66,6 +66,19 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Starts a node from {@link RaftHost#createGroup}. Has no effect on a node that was started or closed before. Blocks
+   * briefly.
+   *
+   * <p>Until then, the node applies, sends and receives nothing, and {@link #status} describes its recovered log. It
+   * rejects proposals, membership changes and reads with {@link io.balsa.raft.model.RejectReason#NO_LEADER}.
+   *
+   * @throws NodeStoppedException if the host has stopped
+   */
+  public void start() {
+    driver.start();
+  }
+
+  /**
    * Proposes a command. A follower forwards the command to the leader.
    *
    * <p>The future completes when this node has applied the command, or when the command has been refused or rejected.
@@ -516,10 +529,9 @@ public final class RaftNode<R> implements AutoCloseable {
       RaftHost started = host.start();
       started.driver().stopWithGroup();
       try {
-        return new RaftNode<>(
-            started.openGroupDriver(GroupId.DEFAULT, stateMachine, initial),
-            stateMachine,
-            driver -> started.close());
+        GroupDriver<R> group = started.driver().createGroup(GroupId.DEFAULT, stateMachine, initial);
+        group.start();
+        return new RaftNode<>(group, stateMachine, driver -> started.close());
       } catch (RuntimeException | Error e) {
         started.close();
         throw e;

@@ -188,7 +188,8 @@ final class IdleGroupsTest {
     for (int g = before; g < count; g++) {
       for (Host host : hosts) {
         host.groups.add(
-            host.raft.openGroupDriver(GroupId.of(g), new Counter(), Membership.ofVoters(IDS)));
+            host.raft.driver().createGroup(GroupId.of(g), new Counter(), Membership.ofVoters(IDS)));
+        host.groups.get(host.groups.size() - 1).start();
       }
     }
     System.out.printf(

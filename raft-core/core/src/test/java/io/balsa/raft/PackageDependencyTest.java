@@ -193,7 +193,12 @@ final class PackageDependencyTest {
   void onlyDriverMemoryAndFilePackagesCreateThreads() {
     noClasses()
         .that()
-        .resideOutsideOfPackages(ROOT + ".driver..", ROOT + ".memory..", ROOT + ".file..")
+        .resideOutsideOfPackages(
+            ROOT + ".driver..",
+            ROOT + ".memory..",
+            ROOT + ".file..",
+            ROOT + ".runtime..",
+            ROOT + ".spi..")
         .should()
         .callConstructorWhere(target(owner(assignableTo(Thread.class))))
         .orShould()

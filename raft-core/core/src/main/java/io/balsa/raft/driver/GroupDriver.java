@@ -62,9 +62,19 @@ public final class GroupDriver<R> {
     this.stopped = new NodeFuture<>(this);
   }
 
+  /** Adds the group to the event loop, unless it was started or closed before. Blocks. */
+  public void start() {
+    driver.checkNotOwnThread();
+    CompletableFuture<Void> added = new CompletableFuture<>();
+    host().inbox().put(new InboxItems.Task(on -> on.add(eventHandler), added));
+    HostDriver.await(added);
+  }
+
   public void propose(Bytes command, ProposalListener<R> listener) {
     if (command.size() > host().config().commandBytesMax()) {
       listener.onRejected(RejectReason.TOO_LARGE, Optional.empty());
+    } else if (eventHandler.awaitsStart()) {
+      listener.onRejected(RejectReason.NO_LEADER, Optional.empty());
     } else if (!offer(new InboxItems.Proposal<>(eventHandler, command, listener))) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
@@ -77,7 +87,9 @@ public final class GroupDriver<R> {
    */
   public void changeMembership(MembershipChange change, ProposalListener<Membership> listener) {
     change.endpoints().values().forEach(host().peerSender()::checkEndpoint);
-    if (!offer(new InboxItems.Change(eventHandler, change, listener))) {
+    if (eventHandler.awaitsStart()) {
+      listener.onRejected(RejectReason.NO_LEADER, Optional.empty());
+    } else if (!offer(new InboxItems.Change(eventHandler, change, listener))) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
     }
   }
@@ -109,7 +121,12 @@ public final class GroupDriver<R> {
   }
 
   private <T> PendingRead<T> openRead(LongFunction<T> query) {
-    return context.reads().open(query, new NodeFuture<>(this), host().clock().getAsLong());
+    PendingRead<T> read =
+        context.reads().open(query, new NodeFuture<>(this), host().clock().getAsLong());
+    if (eventHandler.awaitsStart()) {
+      read.fail(new ReadFailedException(RejectReason.NO_LEADER));
+    }
+    return read;
   }
 
   /** Runs a query on the apply thread against the state of this replica, which may be stale. See {@link io.balsa.raft.ReadMode#LOCAL}. */

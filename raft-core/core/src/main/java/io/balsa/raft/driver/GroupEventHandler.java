@@ -93,6 +93,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** The time at which the group counts as idle and writes its commit hint. */
   private long commitHintDueAt = Long.MAX_VALUE;
 
+  private volatile boolean awaitsStart = true;
   private boolean touched;
   private long deadline;
 
@@ -127,6 +128,16 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   GroupId group() {
     return context.group();
+  }
+
+  /** Returns whether the group was neither started nor stopped. Thread-safe. */
+  boolean awaitsStart() {
+    return awaitsStart;
+  }
+
+  /** Called when the group is added to the event loop or removed from it. */
+  void endAwaitingStart() {
+    awaitsStart = false;
   }
 
   EntryCache cache() {
@@ -535,6 +546,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   /** Fails all pending and future requests. Thread-safe; idempotent. */
   void stop(NodeStoppedException reason) {
+    awaitsStart = false;
     applier.stop(reason);
     snapshotSender.stop();
     context.proposals().stop(reason);

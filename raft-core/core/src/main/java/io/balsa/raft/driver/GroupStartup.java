@@ -18,7 +18,6 @@ import io.balsa.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -167,14 +166,7 @@ final class GroupStartup<R> {
     GroupDriver<R> groupDriver =
         new GroupDriver<>(driver, context, applier, eventHandler, publishedStatus);
     groups.put(group, groupDriver);
-    HostDriver.await(addToLoop(eventHandler));
     return groupDriver;
-  }
-
-  private CompletableFuture<Void> addToLoop(GroupEventHandler<R> eventHandler) {
-    CompletableFuture<Void> added = new CompletableFuture<>();
-    host.inbox().put(new InboxItems.Task(on -> on.add(eventHandler), added));
-    return added;
   }
 
   /** Estimates the last snapshot's index. Compaction keeps the last {@code keepEntries} entries before a snapshot. */

@@ -15,6 +15,7 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.liveness.HostFailureDetector;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
@@ -78,11 +79,13 @@ public final class HostDriver implements AutoCloseable {
       RaftConfig config,
       Transport transport,
       LogStore logStore,
-      SnapshotStore snapshotStore) {
-    long origin = System.nanoTime();
+      SnapshotStore snapshotStore,
+      RaftRuntime runtime,
+      Runnable onEnd) {
+    var unused = terminated.thenRun(onEnd);
     this.transport = transport;
     PeerSender peerSender = new PeerSender(transport);
-    LongSupplier clock = () -> System.nanoTime() - origin;
+    LongSupplier clock = runtime::nanoTime;
     HostFailureDetector failureDetector =
         new HostFailureDetector(
             newStartId(), config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
@@ -133,6 +136,7 @@ public final class HostDriver implements AutoCloseable {
    * Starts the threads and the transport. The host takes ownership of the transport and the stores, and closes them
    * even if this method throws an exception.
    *
+   * @param onEnd called when the stopped host no longer needs the runtime
    * @throws io.balsa.raft.model.InvalidConfigException if the log belongs to another node, or if the transport can't
    *     listen
    */
@@ -141,8 +145,11 @@ public final class HostDriver implements AutoCloseable {
       RaftConfig config,
       Transport transport,
       LogStore logStore,
-      SnapshotStore snapshotStore) {
-    HostDriver host = new HostDriver(self, config, transport, logStore, snapshotStore);
+      SnapshotStore snapshotStore,
+      RaftRuntime runtime,
+      Runnable onEnd) {
+    HostDriver host =
+        new HostDriver(self, config, transport, logStore, snapshotStore, runtime, onEnd);
     host.startThreads();
     try {
       logStore.claim(self);
@@ -154,20 +161,14 @@ public final class HostDriver implements AutoCloseable {
     return host;
   }
 
-  /** Like {@link #openGroup(GroupId, StateMachine, Membership)}, with initial voters that all store data. */
-  public <R> GroupDriver<R> openGroup(
-      GroupId group, StateMachine<R> stateMachine, Collection<NodeId> initialVoters) {
-    return openGroup(group, stateMachine, Membership.ofVoters(initialVoters));
-  }
-
   /**
-   * Recovers this host's replica of a group and starts it. Blocks.
+   * Recovers this host's replica of a group without starting it. Blocks.
    *
    * @param initial the membership of a new group, or {@link Membership#NONE} if this host joins an existing group
-   * @throws StorageException if the group can't be recovered; the group is then not started
+   * @throws StorageException if the group can't be recovered
    * @throws IllegalArgumentException if the group is already open on this host
    */
-  public <R> GroupDriver<R> openGroup(
+  public <R> GroupDriver<R> createGroup(
       GroupId group, StateMachine<R> stateMachine, Membership initial) {
     checkNotOwnThread();
     GroupDriver<R> opened;

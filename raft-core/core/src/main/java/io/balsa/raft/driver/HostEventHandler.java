@@ -98,9 +98,12 @@ final class HostEventHandler implements EventLoop.Handler {
   }
 
   void add(GroupEventHandler<?> group) {
-    groups.put(group.group(), group);
-    memory.add(group.cache());
-    touch(group);
+    if (group.awaitsStart()) {
+      group.endAwaitingStart();
+      groups.put(group.group(), group);
+      memory.add(group.cache());
+      touch(group);
+    }
   }
 
   /**
@@ -108,6 +111,7 @@ final class HostEventHandler implements EventLoop.Handler {
    * only this host as a whole, and wouldn't notice that one group was closed.
    */
   void remove(GroupEventHandler<?> group) {
+    group.endAwaitingStart();
     if (owns(group) && !group.monitoredPeers().isEmpty()) {
       touch(group); // The group's deadline may change only while the group isn't in byDeadline.
       group.monitoredPeers().forEach(peer -> group.step(new Input.PeerSilent(peer), now));

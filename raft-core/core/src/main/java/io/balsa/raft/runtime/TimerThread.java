@@ -1,0 +1,63 @@
+package io.balsa.raft.runtime;
+
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** The thread "balsa-timer", which passes tasks to their lanes when they are due. Thread-safe. */
+final class TimerThread {
+  /**
+   * How long after its due time a task can hold back the next one. Periodic tasks are often due together, and would
+   * otherwise keep a thread each alive.
+   */
+  private static final long PATIENCE_NANOS = Duration.ofMillis(3).toNanos();
+
+  private final ScheduledThreadPoolExecutor thread =
+      new ScheduledThreadPoolExecutor(
+          1, TimerThread::newThread, new ThreadPoolExecutor.DiscardPolicy());
+
+  // Only the timer thread accesses these fields.
+  private CountDownLatch previousEnded = new CountDownLatch(0);
+  private long previousDueAt;
+
+  TimerThread() {
+    thread.setRemoveOnCancelPolicy(true);
+  }
+
+  private static Thread newThread(Runnable body) {
+    Thread created = new Thread(body, "balsa-timer");
+    created.setDaemon(false);
+    return created;
+  }
+
+  Future<?> schedule(Duration delay, Executor lane, Runnable task) {
+    long nanos = TimeUnit.NANOSECONDS.convert(delay);
+    long dueAt = System.nanoTime() + nanos;
+    return thread.schedule(() -> pass(lane, task, dueAt), nanos, TimeUnit.NANOSECONDS);
+  }
+
+  private void pass(Executor lane, Runnable task, long dueAt) {
+    try {
+      long leftNanos = previousDueAt + PATIENCE_NANOS - System.nanoTime();
+      var unused = previousEnded.await(leftNanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      return; // The runtime was closed.
+    }
+    CountDownLatch ended = new CountDownLatch(1);
+    previousEnded = ended;
+    previousDueAt = dueAt;
+    lane.execute(
+        () -> {
+          task.run();
+          ended.countDown();
+        });
+  }
+
+  void stop() {
+    thread.shutdownNow();
+  }
+}
