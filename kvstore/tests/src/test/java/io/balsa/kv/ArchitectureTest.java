@@ -14,7 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.balsa.kv.api.HostAndPort;
-import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.raft.driver.OfflineLog;
 import java.net.URI;
 import java.util.List;
@@ -139,9 +139,9 @@ final class ArchitectureTest {
   }
 
   @Test
-  void onlyTheMemoryPlanReadsTheSizeOfTheHeap() {
+  void onlyOneClassReadsTheSizeOfTheHeap() {
     noClasses()
-        .that(not(type(MemoryPlan.class)))
+        .that(not(type(JvmHeap.class)))
         .should()
         .callMethod(Runtime.class, "maxMemory")
         .check(CLASSES);

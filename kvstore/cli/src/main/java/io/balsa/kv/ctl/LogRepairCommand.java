@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.file.log.FileLogAudit;
 import io.balsa.raft.model.EntryId;
@@ -81,7 +81,7 @@ final class LogRepairCommand implements Callable<Integer> {
     }
     EntryId applied =
         log.state().isPresent()
-            ? StateFiles.applied(log.state().get(), KvStateConfig.ofTool())
+            ? StateFiles.applied(log.state().get(), JvmHeap.stateOfTool())
             : EntryId.ZERO;
     for (RestoredState readable : audit.groups().values()) {
       if (applied.index() > readable.lastIndex()) {

@@ -3,7 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.maintenance.SnapshotFiles;
 import io.balsa.kv.maintenance.snapshot.SavedState;
-import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.store.FileTree;
 import java.io.IOException;
@@ -62,9 +62,9 @@ final class SnapshotStatusCommand implements Callable<Integer> {
     try {
       return saved.createState(
           unpacked,
-          KvStateConfig.ofTool(),
+          JvmHeap.stateOfTool(),
           new ProgressLine(command.commandLine().getErr(), "verified"),
-          () -> StateFiles.summary(unpacked, KvStateConfig.ofTool()));
+          () -> StateFiles.summary(unpacked, JvmHeap.stateOfTool()));
     } finally {
       FileTree.delete(unpacked);
     }

@@ -46,7 +46,7 @@ public final class JwtTokens implements Tokens {
 
   @Override
   public CompletableFuture<String> issue(Caller caller) {
-    if (config.keys().signer().isEmpty()) {
+    if (config.signer().isEmpty()) {
       log.warn("rejected a login: this member can't issue tokens without priv-key in --auth-token");
       return CompletableFuture.failedFuture(KvError.INVALID_AUTH_TOKEN.exception());
     }
@@ -58,7 +58,7 @@ public final class JwtTokens implements Tokens {
             .build();
     SignedJWT token = new SignedJWT(new JWSHeader(config.algorithm()), claims);
     try {
-      token.sign(config.keys().signer().get());
+      token.sign(config.signer().get());
     } catch (JOSEException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -111,7 +111,7 @@ public final class JwtTokens implements Tokens {
       Date expiresAt = claims.getExpirationTime();
       // The algorithm comes from the configuration, never from the token.
       if (config.algorithm().equals(jwt.getHeader().getAlgorithm())
-          && jwt.verify(config.keys().verifier())
+          && jwt.verify(config.verifier())
           && user != null
           && revision != null
           && expiresAt != null) {

@@ -3,12 +3,12 @@ package io.balsa.kv.lease;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.NoResponseException;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.Replica;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.transport.netty.RequestFailedException;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
@@ -134,7 +134,7 @@ final class LeaderForwarder {
     if (cause instanceof KvException kv) {
       return kv.error() == KvError.NOT_LEADER || kv.error() == KvError.LEADER_CHANGED;
     }
-    return cause instanceof RequestFailedException
+    return cause instanceof NoResponseException
         || Status.fromThrowable(cause).getCode() == Status.Code.UNAVAILABLE;
   }
 }

@@ -3,11 +3,11 @@ package io.balsa.kv.members;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerNetwork;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.transport.netty.NettyTransport;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -29,14 +29,14 @@ final class MemberChanger {
   private final ClusterService.Rules settings;
   private final MemberRules.ConnectionAges ages;
 
-  MemberChanger(MemberContext context, ClusterService.Rules settings, NettyTransport transport) {
+  MemberChanger(MemberContext context, ClusterService.Rules settings, PeerNetwork network) {
     this.context = context;
     this.settings = settings;
     this.ages =
         id ->
             id.equals(context.self())
                 ? Optional.of(MemberRules.STABLE_AFTER)
-                : transport.connectionAge(id.toNodeId());
+                : network.connectionAge(id.toNodeId());
   }
 
   boolean isConnected(MemberId id) {

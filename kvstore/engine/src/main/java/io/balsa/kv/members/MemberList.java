@@ -109,12 +109,12 @@ public final class MemberList implements MemberDirectory {
     return Bytes.wrap(ids.array());
   }
 
-  static NodeId node(Member member) {
+  public static NodeId node(Member member) {
     return new MemberId(member.getID()).toNodeId();
   }
 
   /** Returns the transport's form of the first peer URL. */
-  static String endpoint(Member member) {
+  public static String endpoint(Member member) {
     URI url = URI.create(member.getPeerURLs(0));
     return url.getScheme() + "://" + HostAndPort.of(url);
   }

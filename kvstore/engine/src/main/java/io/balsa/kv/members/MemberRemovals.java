@@ -4,12 +4,13 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.MemberRemoved;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerNetwork;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.transport.netty.NettyTransport;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,13 +29,14 @@ final class MemberRemovals {
 
   private final MemberContext context;
   private final ClusterMembers members;
-  private final NettyTransport transport;
+  private final PeerNetwork network;
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
+  private final AtomicBoolean isReported = new AtomicBoolean();
 
-  MemberRemovals(MemberContext context, ClusterMembers members, NettyTransport transport) {
+  MemberRemovals(MemberContext context, ClusterMembers members, PeerNetwork network) {
     this.context = context;
     this.members = members;
-    this.transport = transport;
+    this.network = network;
   }
 
   /** Completes shortly after this member has learned of its removal. The remaining voters then hold all data. */
@@ -52,7 +54,7 @@ final class MemberRemovals {
     }
     long graceMillis = GRACE_ELECTION_TIMEOUTS * context.electionTimeout().toMillis();
     CompletableFuture.delayedExecutor(graceMillis, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> list.removed().forEach(id -> transport.removePeer(id.toNodeId())));
+        .execute(() -> list.removed().forEach(id -> network.remove(id.toNodeId())));
     if (status.isLeader()) {
       var unused = context.router().readBarrier().thenRun(() -> clearAlarms(list));
     }
@@ -60,8 +62,10 @@ final class MemberRemovals {
 
   /** Handles a peer's report that this member was removed. This member's own log may never contain the removal. */
   void onReported(NodeId reporter) {
-    log.warn("this member was removed from the cluster, according to {}; stopping", reporter);
-    stopSoon();
+    if (!isReported.getAndSet(true)) {
+      log.warn("this member was removed from the cluster, according to {}; stopping", reporter);
+      stopSoon();
+    }
   }
 
   private void stopSoon() {

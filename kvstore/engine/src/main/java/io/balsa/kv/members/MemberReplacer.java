@@ -5,6 +5,7 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerNetwork;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
@@ -25,17 +26,14 @@ public final class MemberReplacer {
   private final MemberContext context;
   private final ClusterMembers members;
   private final MemberChanger changer;
-  private final PeerPortClient peerPorts;
+  private final PeerNetwork network;
 
   MemberReplacer(
-      MemberContext context,
-      ClusterMembers members,
-      MemberChanger changer,
-      PeerPortClient peerPorts) {
+      MemberContext context, ClusterMembers members, MemberChanger changer, PeerNetwork network) {
     this.context = context;
     this.members = members;
     this.changer = changer;
-    this.peerPorts = peerPorts;
+    this.network = network;
   }
 
   /** Returns the time between the two checks. */
@@ -76,7 +74,7 @@ public final class MemberReplacer {
     MemberId old = new MemberId(request.getOldId());
     String url = urlOf(old);
     requireGone(old, url);
-    return peerPorts
+    return network
         .confirm(URI.create(url), request, CONFIRMATION_TIMEOUT)
         .handle(
             (confirmed, failure) -> {

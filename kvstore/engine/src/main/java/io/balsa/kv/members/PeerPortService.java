@@ -5,14 +5,11 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
-import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 
 /**
  * Handles requests on the peer port from processes that aren't peers: tells removed members that they were removed,
@@ -20,36 +17,33 @@ import java.util.function.Function;
  * the peer port requires certificates, hosts aren't authenticated, and only trusted hosts may have access to the port.
  * Thread-safe.
  */
-public final class PeerPortService implements UnknownPeerHandler {
+public final class PeerPortService {
   private final MemberContext context;
   private final ClusterMembers members;
-  private final Function<Replacement, CompletableFuture<Void>> replacer;
-  private final CompletableFuture<NodeId> removed = new CompletableFuture<>();
+  private final MemberReplacer replacer;
+  private final MemberRemovals removals;
 
   PeerPortService(
       MemberContext context,
       ClusterMembers members,
-      Function<Replacement, CompletableFuture<Void>> replacer) {
+      MemberReplacer replacer,
+      MemberRemovals removals) {
     this.context = context;
     this.members = members;
     this.replacer = replacer;
+    this.removals = removals;
   }
 
-  /** Completes with the id of the reporting peer when a peer reports that this member was removed. */
-  public CompletableFuture<NodeId> removed() {
-    return removed;
-  }
-
-  @Override
   public boolean wasRemoved(NodeId node) {
     return members.list().removed().stream().anyMatch(id -> id.toNodeId().equals(node));
   }
 
   /**
-   * A member with a leader learns of new members from its log. The only voter can't have missed a change: a caller that
+   * Returns whether to accept an unknown node as a peer.
+   *
+   * <p>A member with a leader learns of new members from its log. The only voter can't have missed a change: a caller that
    * it doesn't know belongs to an earlier cluster with the same id.
    */
-  @Override
   public boolean admits(NodeId node) {
     return context.replica().isOpen()
         && !context.hasLeader()
@@ -57,12 +51,12 @@ public final class PeerPortService implements UnknownPeerHandler {
         && !new MemberList(context.replica().status().membership()).isOnlyVoter(context.self());
   }
 
-  @Override
+  /** Handles a peer's report that this member was removed. */
   public void onRemoved(NodeId reporter) {
-    removed.complete(reporter);
+    removals.onReported(reporter);
   }
 
-  @Override
+  /** Answers an encoded {@link MembersRequest}. The message of a failure is meant for the requester. */
   public CompletableFuture<Bytes> answer(Bytes encoded) {
     MembersRequest request;
     try {
@@ -72,7 +66,7 @@ public final class PeerPortService implements UnknownPeerHandler {
     }
     CompletableFuture<Void> done =
         switch (request.getKindCase()) {
-          case REPLACEMENT -> replacer.apply(request.getReplacement());
+          case REPLACEMENT -> replacer.replace(request.getReplacement());
           case CONFIRMATION ->
               CompletableFuture.failedFuture(
                   new IllegalStateException("a running member has this URL"));

@@ -61,16 +61,6 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
     }
   }
 
-  /** Returns the maximum heap size of this JVM. No other class asks the JVM for it. */
-  public static long jvmHeapBytes() {
-    return Runtime.getRuntime().maxMemory();
-  }
-
-  /** Returns the plan of a tool that has its JVM to itself, and receives no requests. */
-  public static MemoryPlan ofTool() {
-    return new MemoryPlan(jvmHeapBytes(), 0);
-  }
-
   private static long sharedBytes(long heapBytes, int commandBytes) {
     long commands = Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
     return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - commands * commandBytes;

@@ -42,11 +42,6 @@ public record MemberContext(
     Permissions.of(state.auth(), caller).requireRoot();
   }
 
-  /** How long a connection to a peer may be silent. The minimum tolerates pauses under short election timeouts. */
-  public Duration livenessTimeout() {
-    return Duration.ofMillis(Math.max(2_000, 3 * electionTimeout.toMillis()));
-  }
-
   public boolean hasLeader() {
     return replica.leader().isPresent();
   }

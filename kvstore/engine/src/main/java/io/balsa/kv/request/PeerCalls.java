@@ -10,7 +10,6 @@ import io.balsa.kv.proto.peer.PeerResponse;
 import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.transport.netty.NettyTransport;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe. Handlers and callbacks run on the transport's thread and must not block.
  */
 public final class PeerCalls {
-  private final NettyTransport transport;
+  private final PeerNetwork network;
   private final Map<String, Handler<ByteString, ? extends Message>> handlers =
       new ConcurrentHashMap<>();
 
@@ -34,9 +33,9 @@ public final class PeerCalls {
     CompletableFuture<R> handle(Q request, @Nullable Caller caller);
   }
 
-  public PeerCalls(NettyTransport transport) {
-    this.transport = transport;
-    transport.setRequestHandler((from, request) -> answer(request));
+  public PeerCalls(PeerNetwork network) {
+    this.network = network;
+    network.serve(this::answer);
   }
 
   /** Answers the calls of a method from now on. Earlier calls fail with UNAVAILABLE. */
@@ -49,7 +48,7 @@ public final class PeerCalls {
 
   /**
    * Calls a method once. The future fails with a {@link io.grpc.StatusRuntimeException} if the member returns an error,
-   * and with a {@link io.balsa.raft.transport.netty.RequestFailedException} if no response arrives.
+   * and with a {@link io.balsa.kv.model.NoResponseException} if no response arrives.
    */
   public <Q extends Message, R extends Message> CompletableFuture<R> call(
       NodeId member,
@@ -62,7 +61,7 @@ public final class PeerCalls {
     if (caller != null) {
       envelope.setCaller(caller);
     }
-    return transport
+    return network
         .request(member, Bytes.wrap(envelope.build().toByteArray()), timeout)
         .thenApply(response -> parse(method.responses(), bodyOf(response)));
   }

@@ -2,11 +2,11 @@ package io.balsa.kv.rpc;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.model.NoResponseException;
 import io.balsa.kv.model.ResponseTooLargeException;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.transport.netty.RequestFailedException;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -49,7 +49,7 @@ public final class GrpcErrors {
     if (cause instanceof NodeStoppedException) {
       return of(KvError.SERVER_STOPPED);
     }
-    if (cause instanceof RequestFailedException failed) {
+    if (cause instanceof NoResponseException failed) {
       String outcome = failed.isOutcomeUnknown() ? "its outcome is unknown" : "it had no effect";
       return Status.UNAVAILABLE
           .withDescription(

@@ -71,11 +71,6 @@ public record KvStateConfig(
         openFilesMax);
   }
 
-  /** Returns the settings for a tool that has its JVM to itself. */
-  public static KvStateConfig ofTool() {
-    return of(MemoryPlan.ofTool(), -1);
-  }
-
   public KvStateConfig withoutBackgroundCompaction() {
     return with(false, compaction, rangeCacheBytes, segmentKeys);
   }

@@ -19,6 +19,7 @@ import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.LoopbackNetwork;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -28,9 +29,8 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.testkit.contract.RecordingInbound;
-import io.balsa.raft.transport.netty.NettyTransport;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -40,14 +40,16 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,6 +78,8 @@ class LeaseServiceTest {
   private final ReadPool reads = new ReadPool("test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory);
+  private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
+      new ConcurrentHashMap<>();
   private final Member leader = new Member("leader", LEADER_ID);
   private final Member follower = new Member("follower", FOLLOWER_ID);
 
@@ -91,12 +95,11 @@ class LeaseServiceTest {
     final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, System::nanoTime, thread);
     final ManagedChannel channel;
     final Server server;
-    final NettyTransport transport;
+
     final LeaseService service;
 
     Member(String name, NodeId id) {
-      transport = NettyTransport.builder(id).bind(new InetSocketAddress("127.0.0.1", 0)).build();
-      transport.start(new RecordingInbound());
+
       service =
           new LeaseService(
               new LeaseService.Parts(
@@ -104,7 +107,7 @@ class LeaseServiceTest {
                   lessor,
                   state.leases(),
                   () -> state.events().currentRevision(),
-                  new PeerCalls(transport),
+                  new PeerCalls(new LoopbackNetwork(id, handlers)),
                   thread,
                   reads,
                   MemoryBudget.UNLIMITED,
@@ -135,7 +138,6 @@ class LeaseServiceTest {
       channel.shutdownNow();
       server.shutdownNow();
       router.close();
-      transport.close();
     }
   }
 
@@ -144,8 +146,6 @@ class LeaseServiceTest {
     state.addListener(leader.lessor);
     state.addListener(limit);
     leader.setLeader(true);
-    leader.transport.setPeer(FOLLOWER_ID, follower.transport.localAddress().orElseThrow());
-    follower.transport.setPeer(LEADER_ID, leader.transport.localAddress().orElseThrow());
   }
 
   @AfterEach

@@ -1,7 +1,7 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.model.DaemonThreads;
-import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.server.config.JvmHeap;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -52,8 +52,8 @@ final class HeapTrimmer implements Runnable {
   static void start() {
     Runtime runtime = Runtime.getRuntime();
     if (System.getProperty("org.graalvm.nativeimage.imagecode") != null
-        || MemoryPlan.jvmHeapBytes() > HEAP_BYTES_MAX
-        || runtime.totalMemory() * GROWTH_MAX >= MemoryPlan.jvmHeapBytes()) {
+        || JvmHeap.bytesMax() > HEAP_BYTES_MAX
+        || runtime.totalMemory() * GROWTH_MAX >= JvmHeap.bytesMax()) {
       return;
     }
     HeapTrimmer trimmer = new HeapTrimmer(runtime::totalMemory, System::gc, System::nanoTime);

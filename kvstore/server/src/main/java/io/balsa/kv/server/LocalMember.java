@@ -20,7 +20,6 @@ import io.balsa.kv.maintenance.QuotaEnforcer;
 import io.balsa.kv.members.ClusterMembers;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MembershipFeature;
-import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
@@ -42,6 +41,8 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.peer.PeerConnections;
+import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
@@ -79,6 +80,7 @@ final class LocalMember {
   private final ClusterMembers members;
   private final MemberContext context;
   private final MembershipFeature membership;
+  private final PeerConnections connections;
   private final PeerCalls peers;
   private final AuthFeature auth;
   private final PrefixQuotas prefixQuotas;
@@ -134,9 +136,17 @@ final class LocalMember {
     resources.add("the request router", router::close);
 
     // Features are created before the node, so that they observe every applied entry.
-    this.membership = membership(tls);
-    raft.add("the peer transport", membership.transport()::close);
-    this.peers = new PeerCalls(membership.transport());
+    this.connections =
+        new PeerConnections(
+            self,
+            known.list(),
+            tls.peerPort(config),
+            new PeerPortClient(tls.toPeers()),
+            config.raft().electionTimeout());
+    this.membership = new MembershipFeature(context, members, connections, config.memberRules());
+    connections.serveUnknownPeers(membership.peerPort());
+    raft.add("the peer transport", connections.transport()::close);
+    this.peers = new PeerCalls(connections);
     this.metrics = newMetrics();
     this.auth = new AuthFeature(context, config.auth());
     this.rateLimiter = new RateLimiter(config.quotas(), memory.rejections());
@@ -213,7 +223,7 @@ final class LocalMember {
   }
 
   private MaintenanceFeature maintenance(QuotaEnforcer quota, MemberComponents components) {
-    PeerMetrics network = metrics.addPeers(membership.transport(), self.member());
+    PeerMetrics network = metrics.addPeers(connections.transport(), self.member());
     return new MaintenanceFeature(
         context, quota, peers, consistencyPause(config, components), network::onRoundTrip);
   }
@@ -224,15 +234,6 @@ final class LocalMember {
             () -> replica.leader().isPresent(), config.raft().electionTimeout());
     replica.addListener(status -> interceptor.onLeaderChange());
     return interceptor;
-  }
-
-  private MembershipFeature membership(MemberTls tls) {
-    return new MembershipFeature(
-        context,
-        members,
-        tls.peerPort(config),
-        new PeerPortClient(tls.toPeers()),
-        config.memberRules());
   }
 
   private MemberMetrics newMetrics() {
@@ -311,7 +312,7 @@ final class LocalMember {
         .config(config.raft())
         .logStore(logStore)
         .snapshotStore(FileSnapshotStore.at(directory.snapshots()))
-        .transport(membership.transport())
+        .transport(connections.transport())
         .start();
   }
 

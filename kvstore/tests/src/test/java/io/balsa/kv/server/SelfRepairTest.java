@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.ctl.Ctl;
-import io.balsa.kv.members.PeerPort;
-import io.balsa.kv.members.PeerPortClient;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
@@ -17,6 +15,8 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;

@@ -341,7 +341,7 @@ public record ServerConfig(
   }
 
   private static long heapBytes(Flags flags) {
-    long jvm = MemoryPlan.jvmHeapBytes();
+    long jvm = JvmHeap.bytesMax();
     long bytes = flags.given(MEMORY).map(size -> QuotaFlags.bytes(MEMORY, size)).orElse(jvm);
     // The JVM reports a little less than -Xmx, because its collector keeps some space empty.
     if (bytes - bytes / 8 > jvm) {
@@ -497,7 +497,7 @@ public record ServerConfig(
       throw new UsageException("--auth-token must be simple or jwt,OPTIONS, not '" + token + "'");
     }
     try {
-      return Optional.of(JwtConfig.parse(token.substring(prefix.length()), GoDuration::parse));
+      return Optional.of(JwtFlag.parse(token.substring(prefix.length())));
     } catch (IllegalArgumentException e) {
       throw new UsageException("--auth-token=jwt: " + e.getMessage());
     }

@@ -1,11 +1,11 @@
 package io.balsa.kv.server.tls;
 
 import io.balsa.kv.api.HostAndPort;
-import io.balsa.kv.members.PeerPort;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.TlsFlags;
+import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsContexts;

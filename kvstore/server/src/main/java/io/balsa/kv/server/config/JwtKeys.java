@@ -1,4 +1,4 @@
-package io.balsa.kv.auth;
+package io.balsa.kv.server.config;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -28,7 +28,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The keys that sign and verify tokens. The signer is empty on a member with only a public key. Thread-safe. */
-public record JwtKeys(Optional<JWSSigner> signer, JWSVerifier verifier) {
+record JwtKeys(Optional<JWSSigner> signer, JWSVerifier verifier) {
 
   /**
    * Reads keys in PEM format. For HMAC algorithms, the private key is the raw secret.

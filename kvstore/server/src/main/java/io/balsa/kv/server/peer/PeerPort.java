@@ -1,5 +1,7 @@
-package io.balsa.kv.members;
+package io.balsa.kv.server.peer;
 
+import io.balsa.kv.members.MemberReplacer;
+import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.message.GroupMessage;

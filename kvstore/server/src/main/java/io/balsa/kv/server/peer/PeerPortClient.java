@@ -1,6 +1,8 @@
-package io.balsa.kv.members;
+package io.balsa.kv.server.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.members.PeerPortService;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;

@@ -1,4 +1,4 @@
-package io.balsa.kv.auth;
+package io.balsa.kv.server.config;
 
 import static io.balsa.kv.state.auth.AuthCommandBuilders.caller;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,6 +11,8 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.auth.JwtConfig;
+import io.balsa.kv.auth.JwtTokens;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
@@ -63,8 +65,7 @@ final class JwtTokensTest {
   }
 
   private static JwtConfig parse(String options) {
-    return JwtConfig.parse(
-        options, text -> Duration.ofMinutes(Long.parseLong(text.replace("m", ""))));
+    return JwtFlag.parse(options);
   }
 
   private static JwtTokens tokens(String options, Clock clock) {

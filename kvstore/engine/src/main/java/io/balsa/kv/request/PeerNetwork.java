@@ -1,0 +1,28 @@
+package io.balsa.kv.request;
+
+import io.balsa.kv.proto.members.Replacement;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** What the features need from the connections to the other members. Thread-safe; no method blocks. */
+public interface PeerNetwork {
+  /** Sends a request to a member, at most once. Fails with a {@link NoResponseException} if no response arrives. */
+  CompletableFuture<Bytes> request(NodeId member, Bytes request, Duration timeout);
+
+  /** Answers the members' requests from now on. A response is cancelled when its member no longer waits. */
+  void serve(Function<Bytes, CompletableFuture<Bytes>> handler);
+
+  /** Returns how long the connection to a member has been open; empty if there is none. */
+  Optional<Duration> connectionAge(NodeId member);
+
+  /** Disconnects a member that was removed from the cluster. */
+  void remove(NodeId member);
+
+  /** Completes if the process at a peer URL is the one that requests this replacement. */
+  CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout);
+}

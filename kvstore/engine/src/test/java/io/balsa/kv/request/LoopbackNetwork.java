@@ -1,0 +1,49 @@
+package io.balsa.kv.request;
+
+import io.balsa.kv.model.NoResponseException;
+import io.balsa.kv.proto.members.Replacement;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Passes requests directly to the handlers of the members that share a map. */
+public record LoopbackNetwork(
+    NodeId self, Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers)
+    implements PeerNetwork {
+  @Override
+  public CompletableFuture<Bytes> request(NodeId member, Bytes request, Duration timeout) {
+    var handler = handlers.get(member);
+    return handler != null ? handler.apply(request) : unreachable();
+  }
+
+  @Override
+  public void serve(Function<Bytes, CompletableFuture<Bytes>> handler) {
+    handlers.put(self, handler);
+  }
+
+  @Override
+  public Optional<Duration> connectionAge(NodeId member) {
+    return Optional.ofNullable(handlers.get(member)).map(connected -> Duration.ofHours(1));
+  }
+
+  @Override
+  public void remove(NodeId member) {
+    handlers.remove(member);
+  }
+
+  @Override
+  public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
+    return unreachable();
+  }
+
+  private static CompletableFuture<Bytes> unreachable() {
+    return CompletableFuture.failedFuture(
+        new NoResponseException(new IOException("unreachable"), false));
+  }
+}
