@@ -7,18 +7,21 @@ import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.Permissions;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The components that a member's features share. Immutable; every component is thread-safe.
  *
+ * @param runtime the only source of time, randomness and concurrency; shared with the Raft host
  * @param replica direct access to the Raft node, for its status and for operations that aren't retried. Client requests
  *     use the router instead
  */
 public record MemberContext(
     MemberId self,
     long clusterId,
+    RaftRuntime runtime,
     KvStateMachine state,
     MemberDirectory members,
     NodeReplica replica,

@@ -54,6 +54,7 @@ import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
 import io.grpc.ServerInterceptor;
@@ -74,6 +75,7 @@ import org.slf4j.LoggerFactory;
 final class LocalMember {
   private static final Logger log = LoggerFactory.getLogger(LocalMember.class);
 
+  private final ThreadRuntime runtime = new ThreadRuntime();
   private final ServerConfig config;
   private final ClientMemory memory;
   private final MemberIdentity self;
@@ -112,6 +114,7 @@ final class LocalMember {
     this.config = config;
     this.memory = ClientMemory.of(config.memory());
     this.self = self;
+    resources.add("the runtime", runtime::close);
     KvStateMachine state = components.state(directory.state(), config.state());
     resources.add("the state", state::close);
     NodeReplica replica = createReplica();
@@ -296,6 +299,7 @@ final class LocalMember {
     return new MemberContext(
         self.member(),
         self.clusterId(),
+        runtime,
         state,
         members,
         replica,
