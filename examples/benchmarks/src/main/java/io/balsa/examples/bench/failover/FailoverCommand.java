@@ -4,7 +4,6 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.TargetOptions;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.Await;
@@ -46,7 +45,7 @@ public final class FailoverCommand extends BenchCommand {
           Column.number("medianMillis", "MEDIAN", 0),
           Column.number("maxMillis", "MAX", 0),
           Column.number("failed", "FAILED", 1),
-          Column.number("ratio", "×", 2));
+          Column.ratio("ratio", "×", "medianMillis"));
   private static final List<String> FLAGS =
       List.of("--heartbeat-interval=100", "--election-timeout=1000");
   private static final Duration BEFORE = Duration.ofSeconds(1);
@@ -101,14 +100,9 @@ public final class FailoverCommand extends BenchCommand {
             .add(strike(fault, subject, load.getValue()));
       }
     }
-    Map<String, Row> rows = new LinkedHashMap<>();
-    outages.forEach((name, all) -> rows.put(name, row(fault, name, all)));
-    Row etcd = rows.get(Subject.ETCD);
-    Row balsa = rows.get(Subject.BALSA);
-    if (etcd != null && balsa != null) {
-      balsa.with("ratio", Ratios.of(balsa, etcd, "medianMillis"));
-    }
-    rows.values().forEach(report::add);
+    List<Row> rows = new ArrayList<>();
+    outages.forEach((name, all) -> rows.add(row(fault, name, all)));
+    report.compare(rows);
   }
 
   private static Row row(Fault fault, String name, List<Outage> outages) {
@@ -117,7 +111,8 @@ public final class FailoverCommand extends BenchCommand {
         .with("fault", fault.name().toLowerCase(Locale.ROOT))
         .with("system", name)
         .with("tries", outages.size())
-        .with("medianMillis", Ratios.median(millis))
+        .with(
+            Row.medians(millis.stream().map(each -> new Row().with("medianMillis", each)).toList()))
         .with("maxMillis", millis.stream().mapToDouble(m -> m).max().orElse(Double.NaN))
         .with("failed", outages.stream().mapToLong(Outage::failed).average().orElse(0));
   }

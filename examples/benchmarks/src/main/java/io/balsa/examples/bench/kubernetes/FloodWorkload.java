@@ -35,9 +35,7 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
     try (Connections flood = subject.connect(clients)) {
       lists.measure();
       long start = System.nanoTime();
-      for (int client = 0; client < clients; client++) {
-        ClosedLoop.start(flood.of(client), FloodWorkload::listPods, lists);
-      }
+      ClosedLoop.start(flood, clients, number -> listPods(), lists);
       span.onLoad().run();
       Tally flooded = renew(cluster, connections, span);
       double seconds = (System.nanoTime() - start) / 1e9;
@@ -45,11 +43,9 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
       lists.awaitIdle(STOP_SECONDS_MAX, TimeUnit.SECONDS);
       double quietP99 = quiet.latency().millis(99);
       double p99 = flooded.latency().millis(99);
-      return new Row()
+      return flooded
+          .row(span.measured().toMillis() / 1e3)
           .with("nodes", cluster.size().nodes())
-          .with("perSecond", flooded.latency().count() * 1e3 / span.measured().toMillis())
-          .with("p50Millis", flooded.latency().millis(50))
-          .with("p99Millis", p99)
           .with("listsPerSecond", lists.latency().count() / seconds)
           .with("quietP99Millis", quietP99)
           .with("toQuiet", p99 / quietP99)
@@ -115,11 +111,7 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
 
     private void answered(String error, long due) {
       pending--;
-      if (error.isEmpty()) {
-        tally.done(System.nanoTime() - due);
-      } else {
-        tally.failed(error);
-      }
+      tally.ended(error, due);
       endIfIdle();
     }
 

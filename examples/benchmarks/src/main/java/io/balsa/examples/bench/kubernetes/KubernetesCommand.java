@@ -1,23 +1,18 @@
 package io.balsa.examples.bench.kubernetes;
 
-import io.balsa.examples.bench.kv.Comparison;
-import io.balsa.examples.bench.kv.ComparisonOptions;
+import io.balsa.examples.bench.kv.ComparisonCommand;
 import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Workload;
-import io.balsa.examples.bench.profile.Profiler;
-import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bench kubernetes}: the store of a Kubernetes cluster, compared with etcd. */
@@ -34,19 +29,12 @@ import picocli.CommandLine.Option;
       "  OPS/S      calls per second (list-…: complete lists; api-server-start: starts)",
       "  P50, P99   milliseconds per call, list or start",
       "  EV P50, EV P99 milliseconds from a write until all API servers have its event",
-      "  CPU/OP     CPU microseconds of all members per operation; depends least on other"
-          + " processes",
-      "  GEN/OP     CPU microseconds of the load generator per operation; it competes with the"
-          + " members for the CPU",
-      "  RSS MB     resident memory of all members; DISK MB size of their files",
+      "  DISK MB    size of the members' files",
       "  LISTS/S    complete lists per second that the ten clients received beside the renewals",
       "  QUIET P99  p99 of the renewals without lists; ×QUIET p99 with lists, divided by this"
           + " figure",
       "  ×SCALE     CPU/OP divided by that of the same system at the first --scale",
-      "  ERR        failed calls",
-      "  ×OPS, ×CPU, ×P50, ×P99 Balsa divided by etcd in the same run; higher is better for OPS,"
-          + " lower for the others",
-      "",
+      ComparisonCommand.COSTS,
       "Workloads: mix (all calls of a cluster whose pods live for ten minutes: renewals of node"
           + " leases, updates of nodes and",
       "pods, events, reads, lists, compaction), list-500, list-10000 and list-stream (all pods, in"
@@ -57,7 +45,7 @@ import picocli.CommandLine.Option;
           + " pods).",
       "docs/store/scale.md describes the model."
     })
-public final class KubernetesCommand extends BenchCommand {
+public final class KubernetesCommand extends ComparisonCommand {
   private static final List<Column> COLUMNS =
       List.of(
           Column.text("workload", "WORKLOAD", 16),
@@ -73,25 +61,22 @@ public final class KubernetesCommand extends BenchCommand {
           Column.number("residentMebibytes", "RSS MB", 0),
           Column.number("diskMebibytes", "DISK MB", 0),
           Column.number("errors", "ERR", 0),
-          Column.number("toPerSecond", "×OPS", 2),
-          Column.number("toServerMicros", "×CPU", 2),
-          Column.number("toP50Millis", "×P50", 2),
-          Column.number("toP99Millis", "×P99", 2),
+          Column.ratio("toPerSecond", "×OPS", "perSecond"),
+          Column.ratio("toServerMicros", "×CPU", "serverMicros"),
+          Column.ratio("toP50Millis", "×P50", "p50Millis"),
+          Column.ratio("toP99Millis", "×P99", "p99Millis"),
           Column.number("toFirstScale", "×SCALE", 2),
           Column.number("listsPerSecond", "LISTS/S", 1),
           Column.number("quietP99Millis", "QUIET P99", 2),
           Column.number("toQuiet", "×QUIET", 2));
-  private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
+  private static final long QUOTA_BYTES = 32L << 30;
 
   /** With fewer garbage collections, etcd needs more memory, but up to 25 % less CPU time for these workloads. */
   private static final Map<String, String> ETCD_ENVIRONMENT =
       Map.of("GOGC", System.getenv().getOrDefault("GOGC", "400"));
 
-  private static final int CONNECTIONS = 30;
   private static final int FLOOD_CLIENTS = 10;
   private static final int LIST_CLIENTS = 4;
-
-  @Mixin private ComparisonOptions options = new ComparisonOptions();
 
   @Option(
       names = "--nodes",
@@ -137,35 +122,25 @@ public final class KubernetesCommand extends BenchCommand {
     atLeast("--nodes", size.nodes(), clientCount);
     atLeast("--pods", size.pods(), clientCount);
     scales.forEach(scale -> atLeast("--scale", scale, 1));
-    List<String> systems = options.targets(report);
-    Optional<Profiler> profiler = options.profiler(systems);
-    report.begin(COLUMNS);
-    List<Subject> all = new ArrayList<>();
-    try {
-      List<Scale> opened = new ArrayList<>();
-      for (int scale : scales) {
-        List<Workload> workloads = workloads(report, size.times(scale), clientCount);
-        opened.add(new Scale(size.times(scale).nodes(), open(report, systems, all), workloads));
-      }
-      for (int workload = 0; workload < opened.get(0).workloads.size(); workload++) {
-        measure(report, opened, workload);
-        for (Scale scale : opened) {
-          Workload measured = scale.workloads.get(workload);
-          String name = measured.name() + "-" + scale.nodes + "-nodes";
-          profiler.ifPresent(to -> scale.comparison.profile(measured, to, name));
+    Map<String, List<Case>> byWorkload = new LinkedHashMap<>();
+    for (int scale : scales) {
+      List<Workload> workloads = workloads(report, size.times(scale), clientCount);
+      for (Subject subject : open(report, QUOTA_BYTES, ETCD_ENVIRONMENT)) {
+        var unused = subject.ownCluster(); // refuses a running cluster before filling it
+        for (Workload workload : workloads) {
+          byWorkload
+              .computeIfAbsent(workload.name(), name -> new ArrayList<>())
+              .add(new Case(subject, workload, size.times(scale).nodes() + "-nodes"));
         }
       }
-    } finally {
-      all.forEach(Subject::close);
     }
+    report.begin(COLUMNS);
+    byWorkload.values().forEach(cases -> compare(report, cases));
   }
-
-  /** The clusters of all systems with one number of objects. */
-  private record Scale(int nodes, Comparison comparison, List<Workload> workloads) {}
 
   private List<Workload> workloads(Report report, ClusterSize size, int clientCount) {
     SimulatedClusters clusters = new SimulatedClusters(size, report);
-    return options.select(
+    return select(
         List.of(
             new MixWorkload(clusters, clientCount, apiServers),
             new ListWorkload(clusters, LIST_CLIENTS, 500),
@@ -176,35 +151,16 @@ public final class KubernetesCommand extends BenchCommand {
             new FloodWorkload(clusters, FLOOD_CLIENTS)));
   }
 
-  /** Starts a cluster of each system and adds it to {@code all}, also if a later one fails. */
-  private Comparison open(Report report, List<String> systems, List<Subject> all) {
-    int first = all.size();
-    options.open(report, systems, FLAGS, ETCD_ENVIRONMENT, all);
-    List<Subject> subjects = List.copyOf(all.subList(first, all.size()));
-    subjects.forEach(Subject::ownCluster);
-    return new Comparison(report, subjects, CONNECTIONS, options.rounds(), isQuick());
-  }
-
-  /** Alternates between the scales, too, because the speed of a machine varies. */
-  private static void measure(Report report, List<Scale> scales, int workloadIndex) {
-    List<Comparison.Measurement> measurements = new ArrayList<>();
-    for (Scale scale : scales) {
-      Workload workload = scale.workloads.get(workloadIndex);
-      scale.comparison.warmUp(workload);
-      measurements.add(scale.comparison.new Measurement(workload));
+  /** Alternates between the scales, too. The cases are ordered by scale, and then by system. */
+  private void compare(Report report, List<Case> cases) {
+    warmUp(report, cases);
+    List<Row> rows = measureCases(report, cases);
+    int systems = rows.size() / scales.size();
+    for (int i = systems; i < rows.size(); i++) {
+      rows.get(i).with("toFirstScale", rows.get(i).ratio(rows.get(i % systems), "serverMicros"));
     }
-    while (measurements.get(0).hasNextRound()) {
-      measurements.forEach(Comparison.Measurement::nextRound);
-    }
-    List<Row> firstScale = measurements.get(0).rows();
-    firstScale.forEach(report::add);
-    for (Comparison.Measurement measurement : measurements.subList(1, measurements.size())) {
-      List<Row> rows = measurement.rows();
-      for (int system = 0; system < rows.size(); system++) {
-        Row row = rows.get(system);
-        report.add(
-            row.with("toFirstScale", Ratios.of(row, firstScale.get(system), "serverMicros")));
-      }
+    for (int first = 0; first < rows.size(); first += systems) {
+      report.compare(rows.subList(first, first + systems));
     }
   }
 

@@ -29,7 +29,6 @@ record ListWorkload(SimulatedClusters clusters, int clients, int pageSize) imple
         clients,
         tally,
         reply -> ObjectList.all(connections.roundRobin(), Resource.POD.prefix(), pageSize, reply));
-    Meter.Reading reading = meter.measure(tally, span);
-    return reading.row(tally).with("nodes", cluster.size().nodes());
+    return meter.measure(tally, span).with("nodes", cluster.size().nodes());
   }
 }

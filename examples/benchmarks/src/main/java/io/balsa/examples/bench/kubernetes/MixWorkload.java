@@ -43,7 +43,7 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
               .thread()
               .schedule(
                   () -> calls.compact(previousRevision, tally), middleNanos, TimeUnit.NANOSECONDS);
-      Meter.Reading reading = meter.measure(tally, span);
+      Row row = meter.measure(tally, span);
       compaction.cancel(false);
       caches.throwIfFailed();
       Latency events = caches.delays().latency();
@@ -51,9 +51,7 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
           subject.ownCluster().members().stream()
               .mapToLong(member -> Trees.bytes(member.dataDir()))
               .sum();
-      return reading
-          .row(tally)
-          .with("nodes", cluster.size().nodes())
+      return row.with("nodes", cluster.size().nodes())
           .with("eventP50Millis", events.millis(50))
           .with("eventP99Millis", events.millis(99))
           .with("diskMebibytes", diskBytes / MIB);

@@ -6,9 +6,6 @@ import java.util.function.Consumer;
 
 /** A client that starts its next operation when the previous one has ended. Used only on the connections' thread. */
 final class Repetition {
-  /** All clients stop after this number of failed operations. */
-  private static final long ERRORS_MAX = 500;
-
   private final Tally tally;
   private final Consumer<StoreCalls.Reply> preparation;
   private final Consumer<StoreCalls.Reply> operation;
@@ -32,18 +29,13 @@ final class Repetition {
   /** Starts the clients. They stop with the tally. */
   static void start(
       Connections connections, int clients, Tally tally, Consumer<StoreCalls.Reply> operation) {
-    connections
-        .thread()
-        .execute(
-            () -> {
-              for (int client = 0; client < clients; client++) {
-                new Repetition(tally, reply -> reply.ended("", 0), operation).next();
-              }
-            });
+    for (int client = 0; client < clients; client++) {
+      start(connections, tally, reply -> reply.ended("", 0), operation);
+    }
   }
 
   private void next() {
-    if (tally.isStopped() || tally.errors() > ERRORS_MAX) {
+    if (tally.isOver()) {
       tally.clientEnded();
       return;
     }
@@ -62,11 +54,7 @@ final class Repetition {
     long start = System.nanoTime();
     operation.accept(
         (error, value) -> {
-          if (error.isEmpty()) {
-            tally.done(System.nanoTime() - start);
-          } else {
-            tally.failed(error);
-          }
+          tally.ended(error, start);
           next();
         });
   }

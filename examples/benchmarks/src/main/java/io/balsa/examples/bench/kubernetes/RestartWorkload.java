@@ -46,8 +46,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
         tally,
         reply -> prepare(cluster, connections, reply),
         reply -> new Start(connections, reply).begin());
-    Meter.Reading reading = meter.measure(tally, span);
-    return reading.row(tally).with("nodes", cluster.size().nodes());
+    return meter.measure(tally, span).with("nodes", cluster.size().nodes());
   }
 
   private void prepare(SimulatedCluster cluster, Connections connections, StoreCalls.Reply reply) {

@@ -4,49 +4,48 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/** A client that always has exactly one call in flight. Runs on its connection's thread. */
+/** Clients that always have exactly one call in flight each. They run on the connections' thread. */
 public final class ClosedLoop {
-  /** All clients stop after this number of failed calls. */
-  private static final long ERRORS_MAX = 500;
-
-  private final Supplier<ManagedChannel> channel;
   private final RequestSource source;
   private final Tally tally;
+  private long started;
 
-  private ClosedLoop(Supplier<ManagedChannel> channel, RequestSource source, Tally tally) {
-    this.channel = channel;
+  private ClosedLoop(RequestSource source, Tally tally) {
     this.source = source;
     this.tally = tally;
   }
 
-  public static void start(ManagedChannel channel, RequestSource source, Tally tally) {
-    start(() -> channel, source, tally);
+  /** Starts the clients, which stop with the tally or the source. A single client uses all connections in turn. */
+  public static void start(
+      Connections connections, int clients, RequestSource source, Tally tally) {
+    ClosedLoop loop = new ClosedLoop(source, tally);
+    for (int client = 0; client < clients; client++) {
+      ManagedChannel own = connections.of(client);
+      Supplier<ManagedChannel> channel = clients == 1 ? connections.roundRobin() : () -> own;
+      connections.thread().execute(() -> loop.next(channel));
+    }
   }
 
-  static void start(Supplier<ManagedChannel> channel, RequestSource source, Tally tally) {
-    new ClosedLoop(channel, source, tally).next();
-  }
-
-  private void next() {
-    boolean over = tally.isStopped() || tally.errors() > ERRORS_MAX;
-    @Nullable Request<?> request = over ? null : source.next();
+  private void next(Supplier<ManagedChannel> channel) {
+    Request<?> request = tally.isOver() ? null : source.at(started++);
     if (request == null) {
       tally.clientEnded();
     } else {
-      long start = System.nanoTime();
-      call(channel.get(), request, status -> ended(status, start));
+      call(channel.get(), request, tally, () -> next(channel));
     }
   }
 
-  private void ended(Status status, long start) {
-    if (status.isOk()) {
-      tally.done(System.nanoTime() - start);
-    } else {
-      tally.failed(status.toString());
-    }
-    next();
+  /** Makes one call, records it in the tally, and continues. */
+  static void call(ManagedChannel channel, Request<?> request, Tally tally, Runnable then) {
+    long start = System.nanoTime();
+    call(
+        channel,
+        request,
+        status -> {
+          tally.ended(status.isOk() ? "" : status.toString(), start);
+          then.run();
+        });
   }
 
   /** Makes one call and reports its status on the connection's thread. */

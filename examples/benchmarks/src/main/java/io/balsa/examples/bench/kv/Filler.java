@@ -44,22 +44,15 @@ public final class Filler {
   private static Tally putAll(
       Connections connections, Keys keys, int valueBytes, LongFunction<ByteString> values) {
     int perTxn = Math.max(1, Math.min(PUTS_PER_TXN, BYTES_PER_TXN / valueBytes));
-    long[] next = {0};
     RequestSource source =
-        () -> {
-          long from;
-          synchronized (next) { // The calling thread and the I/O thread share the counter.
-            from = next[0];
-            next[0] += perTxn;
-          }
+        number -> {
+          long from = number * perTxn;
           return from >= keys.space()
               ? null
               : Request.txn(puts(keys, from, Math.min(from + perTxn, keys.space()), values));
         };
     Tally tally = new Tally(CLIENTS);
-    for (int client = 0; client < CLIENTS; client++) {
-      ClosedLoop.start(connections.of(client), source, tally);
-    }
+    ClosedLoop.start(connections, CLIENTS, source, tally);
     tally.awaitIdle(MINUTES_MAX, TimeUnit.MINUTES);
     return tally;
   }
@@ -69,29 +62,21 @@ public final class Filler {
   }
 
   public static boolean hasLast(Connections connections, int prefix, int count) {
-    return KVGrpc.newBlockingStub(connections.of(0))
-            .withDeadlineAfter(MINUTES_MAX, TimeUnit.MINUTES)
-            .range(
-                RangeRequest.newBuilder()
-                    .setKey(new Keys(prefix, count).at(count - 1))
-                    .setSerializable(true)
-                    .build())
-            .getCount()
+    return count(
+            connections, RangeRequest.newBuilder().setKey(new Keys(prefix, count).at(count - 1)))
         == 1;
   }
 
   static boolean isFilled(Connections connections, Keys keys) {
+    var all = RangeRequest.newBuilder().setKey(keys.at(0)).setRangeEnd(keys.at(keys.space()));
+    return count(connections, all.setCountOnly(true)) == keys.space();
+  }
+
+  private static long count(Connections connections, RangeRequest.Builder range) {
     return KVGrpc.newBlockingStub(connections.of(0))
-            .withDeadlineAfter(MINUTES_MAX, TimeUnit.MINUTES)
-            .range(
-                RangeRequest.newBuilder()
-                    .setKey(keys.at(0))
-                    .setRangeEnd(keys.at(keys.space()))
-                    .setCountOnly(true)
-                    .setSerializable(true)
-                    .build())
-            .getCount()
-        == keys.space();
+        .withDeadlineAfter(MINUTES_MAX, TimeUnit.MINUTES)
+        .range(range.setSerializable(true).build())
+        .getCount();
   }
 
   /** Puts keys with the prefix, numbered from 0. */

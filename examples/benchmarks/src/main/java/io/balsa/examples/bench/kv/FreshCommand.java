@@ -1,17 +1,14 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -49,9 +46,9 @@ public final class FreshCommand extends BenchCommand {
           Column.number("cpuSeconds", "CPU S", 1),
           Column.number("residentMebibytes", "RSS MB", 0),
           Column.number("errors", "ERR", 0),
-          Column.number("toCalls", "×CALLS", 2),
-          Column.number("toCpuSeconds", "×CPU", 2),
-          Column.number("toResidentMebibytes", "×RSS", 2));
+          Column.ratio("toCalls", "×CALLS", "calls"),
+          Column.ratio("toCpuSeconds", "×CPU", "cpuSeconds"),
+          Column.ratio("toResidentMebibytes", "×RSS", "residentMebibytes"));
 
   private static final int BUSY_CLIENTS = 256;
   private static final int BUSY_CONNECTIONS = 30;
@@ -119,24 +116,8 @@ public final class FreshCommand extends BenchCommand {
   private void compare(Report report, Load load, List<String> systems) {
     int count = chosen(rounds, 1, 3);
     Duration duration = Duration.ofSeconds(chosen(seconds, 1, load.defaultSeconds));
-    Map<String, Row> results =
-        Ratios.mediansOfRounds(
-            report, load.toString(), count, systems, system -> round(load, system, duration));
-    Row etcd = results.getOrDefault(Subject.ETCD, new Row());
-    results.forEach(
-        (system, medians) -> {
-          Row row =
-              new Row().with("workload", load.toString()).with("seconds", duration.toSeconds());
-          row.with("system", system).with(medians);
-          report.add(system.equals(Subject.ETCD) ? row : withRatios(row, etcd));
-        });
-  }
-
-  private static Row withRatios(Row balsa, Row etcd) {
-    return balsa
-        .with("toCalls", Ratios.of(balsa, etcd, "calls"))
-        .with("toCpuSeconds", Ratios.of(balsa, etcd, "cpuSeconds"))
-        .with("toResidentMebibytes", Ratios.of(balsa, etcd, "residentMebibytes"));
+    report.compare(
+        report.alternate(load.toString(), count, systems, system -> round(load, system, duration)));
   }
 
   private static Row round(Load load, String system, Duration duration) {
@@ -147,19 +128,22 @@ public final class FreshCommand extends BenchCommand {
           load == Load.BUSY
               ? putFor(duration, connections)
               : new QuietLoad(connections, duration).run();
+      long calls = tally.latency().count();
       Row row =
           new Row()
-              .with("calls", tally.latency().count())
-              .with("p50Millis", tally.latency().millis(50))
-              .with("p99Millis", tally.latency().millis(99))
-              .with("errors", tally.errors());
-      return subject.usage().map(usage -> withUsage(row, usage)).orElse(row);
+              .with("workload", load.toString())
+              .with("seconds", duration.toSeconds())
+              .with("system", system)
+              .with("calls", calls)
+              .with(tally.row((double) duration.toSeconds()));
+      subject
+          .usage()
+          .ifPresent(
+              usage ->
+                  row.with("cpuSeconds", usage.cpuMicros() / 1e6)
+                      .with(Meter.costs(0, usage, calls)));
+      return row;
     }
-  }
-
-  private static Row withUsage(Row row, Usage usage) {
-    return row.with("cpuSeconds", usage.cpuMicros() / 1e6)
-        .with("residentMebibytes", usage.residentBytes() / (double) (1 << 20));
   }
 
   private static Tally putFor(Duration duration, Connections connections) {
@@ -167,15 +151,7 @@ public final class FreshCommand extends BenchCommand {
     ByteString value = Keys.value(VALUE_BYTES);
     Tally tally = new Tally(BUSY_CLIENTS);
     tally.measure();
-    connections
-        .thread()
-        .execute(
-            () -> {
-              for (int client = 0; client < BUSY_CLIENTS; client++) {
-                ClosedLoop.start(
-                    connections.of(client), () -> Request.put(keys.any(), value), tally);
-              }
-            });
+    ClosedLoop.start(connections, BUSY_CLIENTS, number -> Request.put(keys.any(), value), tally);
     tally.passAtLeastOne(duration);
     tally.stop();
     tally.awaitIdle(1, TimeUnit.MINUTES);

@@ -37,8 +37,7 @@ record KeepAliveWorkload(int clients) implements Workload {
       for (int client = 0; client < clients; client++) {
         new KeepAlive(tally, toLeader.of(client), leases.get(client)).ask();
       }
-      Meter.Reading reading = meter.measure(tally, span);
-      return reading.row(tally);
+      return meter.measure(tally, span);
     }
   }
 

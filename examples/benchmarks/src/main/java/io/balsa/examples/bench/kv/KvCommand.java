@@ -1,20 +1,15 @@
 package io.balsa.examples.bench.kv;
 
-import io.balsa.examples.bench.profile.Profiler;
-import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.process.ExampleException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code bench kv}: throughput, latency and cost of the store, compared with etcd. */
@@ -32,16 +27,8 @@ import picocli.CommandLine.Option;
       "  OPS/S      responses per second (watch: events delivered to watchers)",
       "  P50 … P99.9 milliseconds from request to response (watch: from a put to the delivery of"
           + " its event)",
-      "  CPU/OP     CPU microseconds of all members per operation; depends least on other"
-          + " processes",
-      "  GEN/OP     CPU microseconds of the load generator per operation; it competes with the"
-          + " members for the CPU",
-      "  RSS MB     resident memory of all members",
       "  WRITTEN/OP bytes written to the members' disk per operation",
-      "  ERR        failed calls",
-      "  ×OPS, ×CPU, ×P50, ×P99 Balsa divided by etcd in the same run; higher is better for OPS,"
-          + " lower for the others",
-      "",
+      ComparisonCommand.COSTS,
       "Workloads: range (linearizable), range-serializable, put, mixed-90-10 (nine linearizable"
           + " ranges per put),",
       "txn-compare-put, delete, lease-grant, lease-keepalive (a stream per client, at the leader),"
@@ -50,7 +37,7 @@ import picocli.CommandLine.Option;
           + " (number of keys per range),",
       "page-500 (500 of 100,000 keys)."
     })
-public final class KvCommand extends BenchCommand {
+public final class KvCommand extends ComparisonCommand {
   private static final List<Column> COLUMNS =
       List.of(
           Column.text("workload", "WORKLOAD", 18),
@@ -66,15 +53,13 @@ public final class KvCommand extends BenchCommand {
           Column.number("residentMebibytes", "RSS MB", 0),
           Column.number("writtenBytes", "WRITTEN/OP", 0),
           Column.number("errors", "ERR", 0),
-          Column.number("toPerSecond", "×OPS", 2),
-          Column.number("toServerMicros", "×CPU", 2),
-          Column.number("toP50Millis", "×P50", 2),
-          Column.number("toP99Millis", "×P99", 2));
+          Column.ratio("toPerSecond", "×OPS", "perSecond"),
+          Column.ratio("toServerMicros", "×CPU", "serverMicros"),
+          Column.ratio("toP50Millis", "×P50", "p50Millis"),
+          Column.ratio("toP99Millis", "×P99", "p99Millis"));
   private static final List<Integer> QUICK_CLIENTS = List.of(1, 64, 100);
   private static final int WARM_UP_CLIENTS_MAX = 256;
-  private static final List<String> FLAGS = List.of("--quota-backend-bytes=8589934592");
-
-  @Mixin private ComparisonOptions options = new ComparisonOptions();
+  private static final long QUOTA_BYTES = 8L << 30;
 
   @Option(
       names = "--clients",
@@ -85,42 +70,25 @@ public final class KvCommand extends BenchCommand {
               + " 1,64,100).")
   private @Nullable List<Integer> clients;
 
-  @Option(
-      names = "--conns",
-      paramLabel = "N",
-      description = "The maximum number of connections (default: 30).")
-  private int conns = 30;
-
   public KvCommand() {}
 
   @Override
   protected void measure(Report report) {
-    List<Workload> workloads = withChosenClients(options.select(Catalogue.all()));
-    List<String> systems = options.targets(report);
-    Optional<Profiler> profiler = options.profiler(systems);
-    List<Subject> subjects = new ArrayList<>();
-    try {
-      options.open(report, systems, FLAGS, Map.of(), subjects);
-      report.begin(COLUMNS);
-      Comparison comparison = new Comparison(report, subjects, conns, options.rounds(), isQuick());
-      Set<String> warm = new HashSet<>();
-      for (Workload workload : workloads) {
-        if (warm.add(workload.name())) {
-          comparison.warmUp(busiest(workload.name()));
-        }
-        comparison.measure(workload);
-        String name =
-            workload.name()
-                + "-"
-                + workload.clients()
-                + "-clients-"
-                + workload.valueBytes()
-                + "-bytes";
-        profiler.ifPresent(to -> comparison.profile(workload, to, name));
+    List<Workload> workloads = withChosenClients(select(Catalogue.all()));
+    List<Subject> subjects = open(report, QUOTA_BYTES, Map.of());
+    report.begin(COLUMNS);
+    Set<String> warm = new HashSet<>();
+    for (Workload workload : workloads) {
+      if (warm.add(workload.name())) {
+        warmUp(report, cases(subjects, busiest(workload.name())));
       }
-    } finally {
-      subjects.forEach(Subject::close);
+      report.compare(measureCases(report, cases(subjects, workload)));
     }
+  }
+
+  private static List<Case> cases(List<Subject> subjects, Workload workload) {
+    String size = workload.clients() + "-clients-" + workload.valueBytes() + "-bytes";
+    return subjects.stream().map(subject -> new Case(subject, workload, size)).toList();
   }
 
   private List<Workload> withChosenClients(List<Workload> workloads) {

@@ -1,6 +1,5 @@
 package io.balsa.examples.bench.kv;
 
-import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ExampleException;
@@ -23,13 +22,13 @@ public final class Meter {
   }
 
   /**
-   * Measures running clients for the given span, then stops them. Fails if a client doesn't stop within a minute,
-   * or if all operations fail.
+   * Measures running clients for the given span, stops them, and returns the figures. Fails if a client doesn't stop
+   * within a minute, or if all operations fail.
    *
    * <p>Then waits until the members are idle, for at most twice the span. Their CPU time therefore includes the work that
    * they have deferred, such as compactions, and this work doesn't slow down the next system.
    */
-  public Reading measure(Tally tally, Span span) {
+  public Row measure(Tally tally, Span span) {
     Optional<Usage> before = subject.usage();
     span.onLoad().run();
     tally.pass(span.rampUp());
@@ -45,40 +44,22 @@ public final class Meter {
       throw new ExampleException(subject.name() + ": no call succeeded; " + tally.firstError());
     }
     Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
-    return new Reading(seconds, ownCpuMicros, before, after, writtenBefore, subject.writtenBytes());
+    OptionalLong writtenAfter = subject.writtenBytes();
+    Row row =
+        tally.row(seconds).with("generatorMicros", (double) ownCpuMicros / tally.latency().count());
+    if (before.isPresent() && after.isPresent()) {
+      row.with(costs(before.get().cpuMicros(), after.get(), tally.allDone()));
+    }
+    if (writtenBefore.isPresent() && writtenAfter.isPresent()) {
+      long written = writtenAfter.getAsLong() - writtenBefore.getAsLong();
+      row.with("writtenBytes", (double) written / tally.allDone());
+    }
+    return row;
   }
 
-  /** The measured values at the end of a round. Immutable. */
-  public record Reading(
-      double seconds,
-      long ownCpuMicros,
-      Optional<Usage> before,
-      Optional<Usage> after,
-      OptionalLong writtenBefore,
-      OptionalLong writtenAfter) {
-
-    /** Returns the figures per operation, as one row of the report. */
-    public Row row(Tally tally) {
-      Latency latency = tally.latency();
-      long operations = latency.count();
-      Row row =
-          new Row()
-              .with("perSecond", operations / seconds)
-              .with("p50Millis", latency.millis(50))
-              .with("p99Millis", latency.millis(99))
-              .with("p999Millis", latency.millis(99.9))
-              .with("generatorMicros", (double) ownCpuMicros / operations);
-      if (before.isPresent() && after.isPresent()) {
-        Usage from = before.get();
-        Usage to = after.get();
-        row.with("serverMicros", (double) (to.cpuMicros() - from.cpuMicros()) / tally.allDone());
-        row.with("residentMebibytes", to.residentBytes() / MIB);
-      }
-      if (writtenBefore.isPresent() && writtenAfter.isPresent()) {
-        long written = writtenAfter.getAsLong() - writtenBefore.getAsLong();
-        row.with("writtenBytes", (double) written / tally.allDone());
-      }
-      return row.with("errors", tally.errors());
-    }
+  static Row costs(long cpuMicrosBefore, Usage after, long operations) {
+    return new Row()
+        .with("serverMicros", (double) (after.cpuMicros() - cpuMicrosBefore) / operations)
+        .with("residentMebibytes", after.residentBytes() / MIB);
   }
 }

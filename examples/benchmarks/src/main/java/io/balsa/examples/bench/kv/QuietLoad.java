@@ -6,7 +6,6 @@ import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledFuture;
@@ -110,17 +109,7 @@ final class QuietLoad {
           started++ % CALLS_PER_PUT == 0
               ? Request.put(keys.any(), value)
               : Request.range(keys.any(), false);
-      long start = System.nanoTime();
-      ClosedLoop.call(channels.get(), request, status -> onEnd(status, start));
+      ClosedLoop.call(channels.get(), request, tally, tally::clientEnded);
     }
-  }
-
-  private void onEnd(Status status, long start) {
-    if (status.isOk()) {
-      tally.done(System.nanoTime() - start);
-    } else {
-      tally.failed(status.toString());
-    }
-    tally.clientEnded();
   }
 }

@@ -5,6 +5,6 @@ import org.jspecify.annotations.Nullable;
 /** Supplies the clients' requests. Called on the load generator's thread. */
 @FunctionalInterface
 public interface RequestSource {
-  /** Returns the next request, or null if there are no more. */
-  @Nullable Request<?> next();
+  /** Returns the request with this number, counted from 0 in each round, or null if there are no more. */
+  @Nullable Request<?> at(long number);
 }

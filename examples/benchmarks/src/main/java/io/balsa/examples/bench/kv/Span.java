@@ -7,8 +7,4 @@ import java.time.Duration;
  *
  * @param onLoad runs once per round, when the workload has made its preparations and the ramp-up begins
  */
-public record Span(Duration rampUp, Duration measured, Runnable onLoad) {
-  public Span(Duration rampUp, Duration measured) {
-    this(rampUp, measured, () -> {});
-  }
-}
+public record Span(Duration rampUp, Duration measured, Runnable onLoad) {}

@@ -115,11 +115,6 @@ public final class Subject implements AutoCloseable {
     return name;
   }
 
-  /** Returns the name of the cluster of etcd with the same encryption. */
-  String peer() {
-    return tls ? ETCD + TLS : ETCD;
-  }
-
   public List<InetSocketAddress> endpoints() {
     return endpoints;
   }

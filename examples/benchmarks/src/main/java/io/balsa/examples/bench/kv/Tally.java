@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.measure.Latency;
+import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.Await;
 import io.balsa.examples.process.ExampleException;
 import java.time.Duration;
@@ -9,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The results of closed-loop clients, recorded by one thread. Other threads may read them after {@link #awaitIdle}. */
 public final class Tally {
+  private static final long ERRORS_MAX = 500;
   private static final long FIRST_SECONDS_MAX = 60;
 
   private final Latency latency = new Latency();
@@ -52,6 +54,20 @@ public final class Tally {
     return stopped;
   }
 
+  /** Returns whether clients should end, because the round is over or too many operations have failed. */
+  public boolean isOver() {
+    return stopped || errors > ERRORS_MAX;
+  }
+
+  /** Records an operation that began at the given {@code nanoTime}. The error is empty after a success. */
+  public void ended(String error, long start) {
+    if (error.isEmpty()) {
+      done(System.nanoTime() - start);
+    } else {
+      failed(error);
+    }
+  }
+
   public void done(long nanos) {
     allDone++;
     if (measuring) {
@@ -82,6 +98,16 @@ public final class Tally {
   /** Returns the number of all successful operations, including those before {@link #measure}. */
   long allDone() {
     return allDone;
+  }
+
+  /** Returns the rate, the latencies and the errors of a measurement of this duration. */
+  public Row row(double seconds) {
+    return new Row()
+        .with("perSecond", latency.count() / seconds)
+        .with("p50Millis", latency.millis(50))
+        .with("p99Millis", latency.millis(99))
+        .with("p999Millis", latency.millis(99.9))
+        .with("errors", errors);
   }
 
   public Latency latency() {

@@ -50,9 +50,9 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     try {
       fanOut.awaitCreated();
       fanOut.write();
-      Meter.Reading reading = meter.measure(tally, span);
+      Row row = meter.measure(tally, span);
       fanOut.throwIfFailed();
-      return reading.row(tally);
+      return row;
     } finally {
       streams.forEach(stream -> stream.cancel("the round is over", null));
     }

@@ -15,13 +15,6 @@ public interface Workload {
     return 0;
   }
 
-  /** Returns a description for the progress line. */
-  default String title() {
-    return name() + ", " + clients() + " clients";
-  }
-
-  /** Prepares the store. Called once per measured cluster. */
-  default void prepare(Subject subject, Connections connections) {}
-
+  /** Prepares the store if necessary, and measures one round. */
   Row run(Subject subject, Connections connections, Span span);
 }

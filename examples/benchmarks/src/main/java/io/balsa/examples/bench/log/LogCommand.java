@@ -4,7 +4,6 @@ import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
@@ -55,8 +54,6 @@ public final class LogCommand extends BenchCommand {
           Column.number("cpuMicrosPerEntry", "CPU/ENTRY", 2),
           Column.number("toGrowing", "×GROWING", 2),
           Column.number("toAllocated", "×ALLOCATED", 2));
-  private static final String GROWING = "raw growing";
-  private static final String ALLOCATED = "raw allocated";
   private static final Duration WARM_UP_QUICK = Duration.ofMillis(30);
   private static final Duration WARM_UP = Duration.ofMillis(1_500);
 
@@ -93,44 +90,40 @@ public final class LogCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     Path root = scratch.directory("bench-log");
-    try {
-      report.begin(COLUMNS);
-      for (int size : sizes) {
-        for (int entries : inFlight) {
-          measureCase(report, root, Batch.of(entries, size));
-        }
+    atEnd(() -> Trees.delete(root));
+    report.begin(COLUMNS);
+    for (int size : sizes) {
+      for (int entries : inFlight) {
+        measureCase(report, root, Batch.of(entries, size));
       }
-    } finally {
-      Trees.delete(root);
     }
   }
 
   private void measureCase(Report report, Path root, Batch batch) {
     Map<String, LogTarget.Opener> targets = targets();
-    Map<String, Row> medians =
-        Ratios.mediansOfRounds(
-            report,
+    List<Row> rows =
+        report.alternate(
             batch.payload().size() + " B, " + batch.entries() + " in flight",
             chosen(rounds, 1, 3),
             targets.keySet(),
-            name -> measure(root, Objects.requireNonNull(targets.get(name)), batch));
-    medians.forEach((name, row) -> report.add(complete(name, row, medians, batch)));
-  }
-
-  private static Row complete(String name, Row row, Map<String, Row> all, Batch batch) {
-    return new Row()
-        .with("target", name)
-        .with("entryBytes", batch.payload().size())
-        .with("inFlight", batch.entries())
-        .with(row)
-        .with("toGrowing", Ratios.of(row, all.getOrDefault(GROWING, row), "entriesPerSecond"))
-        .with("toAllocated", Ratios.of(row, all.getOrDefault(ALLOCATED, row), "entriesPerSecond"));
+            name ->
+                measure(root, Objects.requireNonNull(targets.get(name)), batch)
+                    .with("target", name));
+    Row growing = rows.get(0);
+    Row allocated = rows.get(1);
+    for (Row row : rows) {
+      report.add(
+          row.with("entryBytes", batch.payload().size())
+              .with("inFlight", batch.entries())
+              .with("toGrowing", row.ratio(growing, "entriesPerSecond"))
+              .with("toAllocated", row.ratio(allocated, "entriesPerSecond")));
+    }
   }
 
   private static Map<String, LogTarget.Opener> targets() {
     Map<String, LogTarget.Opener> targets = new LinkedHashMap<>();
-    targets.put(GROWING, RawTarget::growing);
-    targets.put(ALLOCATED, RawTarget::allocated);
+    targets.put("raw growing", RawTarget::growing);
+    targets.put("raw allocated", RawTarget::allocated);
     targets.put("file log", dir -> new StoreTarget(FileLogStore.at(dir)));
     targets.put("rocksdb log", dir -> new StoreTarget(RocksLogStore.at(dir)));
     return targets;

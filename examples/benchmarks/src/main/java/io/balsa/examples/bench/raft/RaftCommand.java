@@ -2,7 +2,6 @@ package io.balsa.examples.bench.raft;
 
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
@@ -103,20 +102,22 @@ public final class RaftCommand extends BenchCommand {
     List<Contender> contenders = systems.stream().map(Contender::of).distinct().sorted().toList();
     Path dist = Installation.rootDir().resolve("examples/benchmarks/target/dist");
     Path root = scratch.directory("bench-raft");
-    Map<Contender, Map<String, List<Row>>> results = new LinkedHashMap<>();
-    try {
-      report.begin(COLUMNS);
-      for (Contender contender : contenders) {
-        Trial trial = new Trial(contender, dist, root, jvmOptions);
-        List<Row> rows = trial.run(report, plan());
-        Map<String, List<Row>> cases = new LinkedHashMap<>();
-        rows.forEach(row -> cases.computeIfAbsent(title(row), t -> new ArrayList<>()).add(row));
-        results.put(contender, cases);
-        cases.forEach(
-            (title, measured) -> report.add(complete(contender, dist, title, measured, results)));
-      }
-    } finally {
-      Trees.delete(root);
+    Map<String, Row> balsa = new LinkedHashMap<>();
+    atEnd(() -> Trees.delete(root));
+    report.begin(COLUMNS);
+    for (Contender contender : contenders) {
+      Trial trial = new Trial(contender, dist, root, jvmOptions);
+      List<Row> rows = trial.run(report, plan());
+      Map<String, List<Row>> cases = new LinkedHashMap<>();
+      rows.forEach(row -> cases.computeIfAbsent(title(row), t -> new ArrayList<>()).add(row));
+      cases.forEach(
+          (title, measured) -> {
+            Row row = new Row().with("system", contender.title(dist)).with(Row.medians(measured));
+            report.add(withRatios(row, balsa.getOrDefault(title, new Row())));
+            if (contender == Contender.BALSA_FILE) {
+              balsa.put(title, row);
+            }
+          });
     }
   }
 
@@ -133,20 +134,9 @@ public final class RaftCommand extends BenchCommand {
     return row.figure("payloadBytes").orElse(0) + " " + row.figure("inFlight").orElse(0);
   }
 
-  private static Row complete(
-      Contender contender,
-      Path dist,
-      String title,
-      List<Row> rounds,
-      Map<Contender, Map<String, List<Row>>> all) {
-    Row row = new Row().with("system", contender.title(dist)).with(Ratios.medians(rounds));
-    Map<String, List<Row>> balsa = all.get(Contender.BALSA_FILE);
-    if (balsa == null || contender == Contender.BALSA_FILE || !balsa.containsKey(title)) {
-      return row;
-    }
-    Row ours = Ratios.medians(balsa.getOrDefault(title, List.of()));
-    return row.with("oursPerSecond", Ratios.of(ours, row, "perSecond"))
-        .with("oursCpuMicros", Ratios.of(ours, row, "cpuMicros"))
-        .with("oursP50Millis", Ratios.of(ours, row, "p50Millis"));
+  private static Row withRatios(Row row, Row ours) {
+    return row.with("oursPerSecond", ours.ratio(row, "perSecond"))
+        .with("oursCpuMicros", ours.ratio(row, "cpuMicros"))
+        .with("oursP50Millis", ours.ratio(row, "p50Millis"));
   }
 }

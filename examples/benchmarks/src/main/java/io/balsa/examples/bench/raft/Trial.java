@@ -1,7 +1,5 @@
 package io.balsa.examples.bench.raft;
 
-import com.google.gson.Gson;
-import com.google.gson.JsonObject;
 import io.balsa.examples.bench.raft.trial.TrialMain;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
@@ -22,7 +20,7 @@ import java.util.stream.Collectors;
 
 /** Measures one library in its own JVM. */
 final class Trial {
-  private static final Gson GSON = new Gson();
+
   private static final int NODES = 3;
   private static final int WORDS_SHOWN = 2_000;
 
@@ -92,10 +90,10 @@ final class Trial {
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
         if (line.startsWith(TrialMain.ROW)) {
-          JsonObject fields = GSON.fromJson(line, JsonObject.class);
-          rows.add(row(fields));
-          if (fields.has("firstError")) {
-            report.say(contender.option() + " failed; first error: " + fields.get("firstError"));
+          Row row = Row.parse(line);
+          rows.add(row);
+          if (!row.text("firstError").isEmpty()) {
+            report.say(contender.option() + " failed; first error: " + row.text("firstError"));
           }
         } else {
           report.progress(contender.option() + line.replaceFirst("^#", ":"));
@@ -104,22 +102,6 @@ final class Trial {
     }
     int status = Await.result(process::waitFor);
     report.progress(contender.option() + " exited with " + status);
-  }
-
-  private static Row row(JsonObject fields) {
-    Row row = new Row();
-    fields
-        .entrySet()
-        .forEach(
-            field -> {
-              var value = field.getValue().getAsJsonPrimitive();
-              if (value.isNumber()) {
-                row.with(field.getKey(), value.getAsDouble());
-              } else {
-                row.with(field.getKey(), value.getAsString());
-              }
-            });
-    return row;
   }
 
   private List<String> command(Path dir, Plan plan) {

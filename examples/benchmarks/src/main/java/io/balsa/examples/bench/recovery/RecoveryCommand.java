@@ -7,7 +7,6 @@ import io.balsa.examples.bench.kv.TargetOptions;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.Await;
@@ -18,7 +17,6 @@ import io.balsa.examples.process.Trees;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +54,8 @@ public final class RecoveryCommand extends BenchCommand {
           Column.number("loadedMebibytes", "LOADED MB", 0),
           Column.number("residentMebibytes", "RSS MB", 0),
           Column.number("diskMebibytes", "DISK MB", 0),
-          Column.number("toReady", "×READY", 2),
-          Column.number("toLoaded", "×LOADED", 2));
+          Column.ratio("toReady", "×READY", "readyMillis"),
+          Column.ratio("toLoaded", "×LOADED", "loadedMebibytes"));
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
   private static final int PREFIX = 7;
   private static final double MIB = 1 << 20;
@@ -88,18 +86,7 @@ public final class RecoveryCommand extends BenchCommand {
     List<String> systems = targets.chosenWithoutTls(report);
     report.begin(COLUMNS);
     for (int count : chosen(keys, List.of(20_000), List.of(1_000_000))) {
-      Map<String, Row> rows = new LinkedHashMap<>();
-      for (String target : systems) {
-        rows.put(target, measure(report, target, count));
-      }
-      Row etcd = rows.get(Subject.ETCD);
-      Row balsa = rows.get(Subject.BALSA);
-      if (etcd != null && balsa != null) {
-        balsa
-            .with("toReady", Ratios.of(balsa, etcd, "readyMillis"))
-            .with("toLoaded", Ratios.of(balsa, etcd, "loadedMebibytes"));
-      }
-      rows.values().forEach(report::add);
+      report.compare(systems.stream().map(target -> measure(report, target, count)).toList());
     }
   }
 
@@ -136,7 +123,7 @@ public final class RecoveryCommand extends BenchCommand {
           .with("emptyMillis", emptyMillis)
           .with("loadedMebibytes", loaded)
           .with("diskMebibytes", Trees.bytes(member.dataDir()) / MIB)
-          .with(Ratios.medians(restarts));
+          .with(Row.medians(restarts));
     }
   }
 

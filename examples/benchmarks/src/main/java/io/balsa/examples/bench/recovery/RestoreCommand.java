@@ -6,7 +6,6 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
-import io.balsa.examples.bench.report.Ratios;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.process.ClusterSpec;
@@ -54,8 +53,8 @@ public final class RestoreCommand extends BenchCommand {
           Column.number("totalSeconds", "TOTAL S", 1),
           Column.number("cpuSeconds", "CPU S", 1),
           Column.number("diskMebibytes", "DISK MB", 0),
-          Column.number("toTotal", "×TOTAL", 2),
-          Column.number("toCpu", "×CPU", 2));
+          Column.ratio("toTotal", "×TOTAL", "totalSeconds"),
+          Column.ratio("toCpu", "×CPU", "cpuSeconds"));
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
   private static final int PREFIX = 7;
   private static final double MIB = 1 << 20;
@@ -105,42 +104,25 @@ public final class RestoreCommand extends BenchCommand {
             Programs.requireOnPath("etcdutl"),
             new Installation(home.root(), Programs.requireOnPath("etcd")));
     Path dir = Trees.temporary("balsa-restore-");
-    try {
-      Path file = snapshot == null ? dir.resolve("snapshot.db") : snapshot;
-      if (Files.notExists(file)) {
-        save(report, file);
-      }
-      print(
-          report,
-          file,
-          Ratios.mediansOfRounds(
-              report,
-              "restore",
-              chosen(tries, 1, 3),
-              List.of(Subject.ETCD, Subject.BALSA),
-              name -> restore(name.equals(Subject.ETCD) ? etcd : balsa, file, dir.resolve(name))));
-    } finally {
-      Trees.delete(dir);
+    atEnd(() -> Trees.delete(dir));
+    Path file = snapshot == null ? dir.resolve("snapshot.db") : snapshot;
+    if (Files.notExists(file)) {
+      save(report, file);
     }
-  }
-
-  private void print(Report report, Path file, Map<String, Row> medians) {
+    Row size =
+        new Row()
+            .with("keys", chosen(keys, 2_000, 1_000_000))
+            .with("fileMebibytes", file.toFile().length() / MIB);
     report.begin(COLUMNS);
-    medians.forEach(
-        (name, figures) -> {
-          Row row =
-              new Row()
-                  .with("keys", chosen(keys, 2_000, 1_000_000))
-                  .with("fileMebibytes", file.toFile().length() / MIB)
-                  .with("system", name)
-                  .with(figures);
-          if (name.equals(Subject.BALSA)) {
-            Row etcd = medians.getOrDefault(Subject.ETCD, row);
-            row.with("toTotal", Ratios.of(row, etcd, "totalSeconds"))
-                .with("toCpu", Ratios.of(row, etcd, "cpuSeconds"));
-          }
-          report.add(row);
-        });
+    report.compare(
+        report.alternate(
+            "restore",
+            chosen(tries, 1, 3),
+            List.of(Subject.ETCD, Subject.BALSA),
+            name ->
+                restore(name.equals(Subject.ETCD) ? etcd : balsa, file, dir.resolve(name))
+                    .with("system", name)
+                    .with(size)));
   }
 
   /** Fills a member of etcd and saves its snapshot. */

@@ -2,8 +2,11 @@ package io.balsa.examples.bench.report;
 
 import io.balsa.examples.bench.measure.Machine;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -23,7 +26,9 @@ public abstract class BenchCommand implements Callable<Integer> {
       description = "Short rounds and few cases, for a test run without meaningful figures.")
   private boolean quick;
 
-  @Spec private CommandSpec command = CommandSpec.create();
+  @Spec protected CommandSpec command = CommandSpec.create();
+
+  private final Deque<Runnable> cleanups = new ArrayDeque<>();
 
   protected BenchCommand() {}
 
@@ -39,14 +44,21 @@ public abstract class BenchCommand implements Callable<Integer> {
     return given != null ? given : quick ? quickly : fully;
   }
 
+  /** Runs the action after the benchmark, also if it fails. Later actions run first. */
+  protected final void atEnd(Runnable cleanup) {
+    cleanups.push(cleanup);
+  }
+
   @Override
   public final Integer call() {
-    try (Report report =
-        new Report(
-            command.name(), command.commandLine().getOut(), command.commandLine().getErr(), json)) {
-      report.say(Machine.describe());
+    CommandLine line = command.commandLine();
+    Report report = new Report(command.name(), line.getOut(), line.getErr(), json);
+    report.say(Machine.describe());
+    try {
       measure(report);
       return 0;
+    } finally {
+      cleanups.forEach(Runnable::run);
     }
   }
 }

@@ -1,20 +1,20 @@
 package io.balsa.examples.bench.report;
 
-import com.google.gson.Gson;
-import com.google.gson.GsonBuilder;
 import io.balsa.examples.process.ExampleException;
 import io.balsa.examples.process.ProgressLine;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Prints each result immediately as a table row, and optionally as a JSON line. Shows the progress on standard error,
  * in a single line that is overwritten. Not thread-safe.
  */
-public final class Report implements AutoCloseable {
-  private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
-
+public final class Report {
   private final String bench;
   private final PrintWriter out;
   private final ProgressLine progress;
-  private final @Nullable Writer json;
+  private final @Nullable Path json;
   private List<Column> columns = List.of();
 
   /** @param json the file to append JSON lines to, or null */
@@ -36,14 +34,8 @@ public final class Report implements AutoCloseable {
     this.bench = bench;
     this.out = out;
     this.progress = new ProgressLine(progress, Boolean.getBoolean("balsa.terminal"));
-    try {
-      this.json =
-          json == null
-              ? null
-              : Files.newBufferedWriter(json, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-    } catch (IOException e) {
-      throw new ExampleException("can't write " + json + ": " + e.getMessage(), e);
-    }
+    this.json = json;
+    append(""); // A wrong path fails before the measurement.
   }
 
   /** Prints a line that isn't part of the JSON output. */
@@ -56,46 +48,56 @@ public final class Report implements AutoCloseable {
   public void begin(List<Column> table) {
     columns = List.copyOf(table);
     say("");
-    say(columns.stream().map(Column::title).collect(Collectors.joining("  ")).stripTrailing());
+    sayCells(Column::title);
   }
 
   public void add(Row row) {
-    say(
-        columns.stream()
-            .map(column -> column.cell(row.fields()))
-            .collect(Collectors.joining("  "))
-            .stripTrailing());
-    write(row);
+    sayCells(column -> column.cell(row));
+    String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+    append(new Row().with("bench", bench).with("at", now).with(row).toJson() + "\n");
+  }
+
+  /** Adds the rows of one case, each with its ratios to the row of etcd with the same encryption. */
+  public void compare(List<Row> systems) {
+    for (Row row : systems) {
+      String rival = row.text("system").endsWith("-tls") ? "etcd-tls" : "etcd";
+      for (Row other : systems) {
+        if (!other.equals(row) && other.text("system").equals(rival)) {
+          columns.forEach(column -> row.with(column.name(), row.ratio(other, column.ratioOf())));
+        }
+      }
+      add(row);
+    }
+  }
+
+  /** Measures the systems in turn, because the speed of a machine varies. Returns the medians of each, in order. */
+  public <S> List<Row> alternate(
+      String title, int rounds, Collection<S> systems, Function<S, Row> measure) {
+    Map<S, List<Row>> results = new LinkedHashMap<>();
+    for (int round = 1; round <= rounds; round++) {
+      for (S system : systems) {
+        progress(title + ", round " + round + " of " + rounds + ": " + system);
+        results.computeIfAbsent(system, name -> new ArrayList<>()).add(measure.apply(system));
+      }
+    }
+    return results.values().stream().map(Row::medians).toList();
   }
 
   public void progress(String text) {
     progress.show(text);
   }
 
-  private void write(Row row) {
-    if (json == null) {
-      return;
-    }
-    Map<String, Object> line = new LinkedHashMap<>();
-    line.put("bench", bench);
-    line.put("at", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString());
-    line.putAll(row.fields());
-    try {
-      json.write(GSON.toJson(line) + "\n");
-      json.flush();
-    } catch (IOException e) {
-      throw new ExampleException("can't write the JSON lines: " + e.getMessage(), e);
-    }
+  private void sayCells(Function<Column, String> cell) {
+    say(columns.stream().map(cell).collect(Collectors.joining("  ")).stripTrailing());
   }
 
-  @Override
-  public void close() {
+  private void append(String text) {
     try {
       if (json != null) {
-        json.close();
+        Files.writeString(json, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       }
     } catch (IOException e) {
-      throw new ExampleException("can't write the JSON lines: " + e.getMessage(), e);
+      throw new ExampleException("can't write " + json + ": " + e.getMessage(), e);
     }
   }
 }

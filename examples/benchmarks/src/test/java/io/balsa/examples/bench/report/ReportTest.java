@@ -19,7 +19,7 @@ class ReportTest {
       List.of(
           Column.text("system", "SYSTEM", 8),
           Column.number("perSecond", "PER SECOND", 1),
-          Column.number("ratio", "×", 2));
+          Column.ratio("ratio", "×", "perSecond"));
 
   @TempDir Path temporary;
 
@@ -28,11 +28,10 @@ class ReportTest {
     StringWriter output = new StringWriter();
     Path json = temporary.resolve("results.json");
 
-    try (Report report =
-        new Report("raft", new PrintWriter(output), new PrintWriter(new StringWriter()), json)) {
-      report.begin(COLUMNS);
-      report.add(new Row().with("system", "balsa").with("perSecond", 12_345.67).with("more", 1L));
-    }
+    Report report =
+        new Report("raft", new PrintWriter(output), new PrintWriter(new StringWriter()), json);
+    report.begin(COLUMNS);
+    report.add(new Row().with("system", "balsa").with("perSecond", 12_345.67).with("more", 1L));
 
     assertThat(output.toString().lines())
         .containsExactly("", "SYSTEM    PER SECOND        ×", "balsa       12,345.7        -");
@@ -46,7 +45,7 @@ class ReportTest {
   @Test
   void mediansAreComputedPerFigure() {
     Row medians =
-        Ratios.medians(
+        Row.medians(
             List.of(
                 new Row().with("a", 3.0).with("b", 1.0),
                 new Row().with("a", 1.0).with("b", 2.0),
@@ -57,12 +56,30 @@ class ReportTest {
   }
 
   @Test
-  void ratioIsEmptyIfOneFigureIsMissing() {
+  void systemsAreComparedWithEtcdOfTheSameEncryption() {
+    StringWriter output = new StringWriter();
+    Report report =
+        new Report("kv", new PrintWriter(output), new PrintWriter(new StringWriter()), null);
+    report.begin(COLUMNS);
+
+    report.compare(
+        List.of(rate("balsa", 6), rate("balsa-tls", 1), rate("etcd", 4), rate("etcd-tls", 2)));
+
+    assertThat(output.toString().lines().skip(2).map(line -> line.replaceAll(" +", " ")))
+        .containsExactly("balsa 6.0 1.50", "balsa-tls 1.0 0.50", "etcd 4.0 -", "etcd-tls 2.0 -");
+  }
+
+  private static Row rate(String system, long perSecond) {
+    return new Row().with("system", system).with("perSecond", perSecond);
+  }
+
+  @Test
+  void ratioIsUndefinedIfOneFigureIsMissing() {
     Row ours = new Row().with("a", 6.0).with("b", 1.0);
     Row theirs = new Row().with("a", 4.0).with("c", 1.0).with("zero", 0.0);
 
-    assertThat(Ratios.of(ours, theirs, "a")).hasValue(1.5);
-    assertThat(Ratios.of(ours, theirs, "b")).isEmpty();
-    assertThat(Ratios.of(ours, theirs, "c")).isEmpty();
+    assertThat(ours.ratio(theirs, "a")).isEqualTo(1.5);
+    assertThat(ours.ratio(theirs, "b")).isNaN();
+    assertThat(ours.ratio(theirs, "c")).isNaN();
   }
 }
