@@ -53,6 +53,7 @@ final class ArchitectureTest {
           "http",
           "server",
           "embedded",
+          "daemon",
           "ctl",
           "executable");
 

@@ -1,12 +1,10 @@
 package io.balsa.kv.executable;
 
-import io.balsa.kv.model.DaemonThreads;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import org.graalvm.word.WordFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class MemoryTrimmer implements Runnable {
   private static final Path MAPPINGS = Path.of("/proc/self/smaps");
 
-  private static final long PERIOD_SECONDS = 2;
+  static final long PERIOD_SECONDS = 2;
 
   /** Garbage is collected above this size, or above half the size of the live data, which takes longer to collect. */
   private static final long GARBAGE_BYTES_MIN = 8L << 20;
@@ -33,15 +31,6 @@ final class MemoryTrimmer implements Runnable {
   private long collections;
   private long usedAfterCollection;
   private int periods;
-
-  private MemoryTrimmer() {}
-
-  static void start() {
-    var unused =
-        DaemonThreads.scheduler("balsa-memory")
-            .scheduleWithFixedDelay(
-                new MemoryTrimmer(), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
-  }
 
   @Override
   public void run() {

@@ -1,7 +1,7 @@
 package io.balsa.kv.executable;
 
 import io.balsa.kv.ctl.BalsaCtl;
-import io.balsa.kv.server.BalsaMain;
+import io.balsa.kv.daemon.BalsaMain;
 import java.io.IOException;
 
 /**
@@ -16,8 +16,8 @@ final class NativeMain {
     if (BalsaCtl.class.getName().equals(System.getenv("BALSA_MAIN"))) {
       BalsaCtl.main(args);
     } else {
-      MemoryTrimmer.start();
-      BalsaMain.main(args);
+      BalsaMain.startTrimmer(new MemoryTrimmer(), MemoryTrimmer.PERIOD_SECONDS);
+      BalsaMain.runAndExit(args);
     }
   }
 }

@@ -4,7 +4,6 @@ import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberComponents;
 import io.balsa.kv.server.config.Flags;
-import io.balsa.kv.server.config.LogFlags;
 import io.balsa.kv.server.config.ServerConfig;
 import java.net.URI;
 import java.time.Duration;
@@ -37,6 +36,9 @@ import org.slf4j.LoggerFactory;
 public final class EmbeddedMember implements AutoCloseable {
   static final long MEMORY_BYTES_DEFAULT = 64 << 20;
 
+  private static final List<String> LOG_FLAGS =
+      List.of("log-level", "log-format", "log-outputs", "enable-log-rotation");
+
   private static final Logger log = LoggerFactory.getLogger(EmbeddedMember.class);
 
   private final KvServer server;
@@ -51,7 +53,8 @@ public final class EmbeddedMember implements AutoCloseable {
 
   /**
    * Starts a member with the flags of {@code docs/reference/flags.md}. Environment variables are ignored. The member writes its log
-   * through SLF4J, so the flags for the log are refused.
+   * through SLF4J, so the flags for the log are refused. The flags for a configuration file, discovery and tracing are
+   * refused unless the application depends on {@code balsa-kv-cli}.
    *
    * <p>This method doesn't wait for other members. Until {@link #awaitReady} has returned, calls can fail because there
    * is no leader.
@@ -68,7 +71,7 @@ public final class EmbeddedMember implements AutoCloseable {
     List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
     all.addAll(args);
     Flags flags = Flags.parse(all, new TreeMap<>());
-    if (!LogFlags.parse(flags).equals(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())))) {
+    if (!LOG_FLAGS.stream().allMatch(flags::isDefault)) {
       throw new UsageException(
           "an embedded member logs through SLF4J: remove the flags for the log, and configure the"
               + " loggers io.balsa.* of the application");

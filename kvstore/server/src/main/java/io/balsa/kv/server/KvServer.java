@@ -79,7 +79,7 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** Returns a member that refuses clients until {@link #publish} is called. */
-  static KvServer open(ServerConfig config, MemberComponents components) {
+  public static KvServer open(ServerConfig config, MemberComponents components) {
     SelfRepair repair = new SelfRepair(config, Clock.systemUTC());
     repair.resume();
     try {
@@ -234,7 +234,7 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
-  void publish() {
+  public void publish() {
     if (config.servesAfterReplay()) {
       member.serveAfterReplay();
     }

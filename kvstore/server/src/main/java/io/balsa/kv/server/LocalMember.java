@@ -7,7 +7,6 @@ import io.balsa.kv.http.MemberMetrics;
 import io.balsa.kv.http.latency.SlowApplyLog;
 import io.balsa.kv.http.latency.SlowRequestLog;
 import io.balsa.kv.http.metrics.PeerMetrics;
-import io.balsa.kv.http.tracing.CallTracing;
 import io.balsa.kv.keys.KeyFeature;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LeaseFeature;
@@ -36,6 +35,7 @@ import io.balsa.kv.rpc.HeaderMemory;
 import io.balsa.kv.rpc.LearnerInterceptor;
 import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.KnownMembers;
@@ -67,6 +67,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,7 +96,7 @@ final class LocalMember {
 
   private final CallTimers timers = new CallTimers();
   private final MemberMetrics metrics;
-  private final Optional<CallTracing> tracing;
+  private final Optional<CallTracer> tracing;
   private final RaftNode<KvResult> node;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
@@ -251,8 +252,8 @@ final class LocalMember {
         new SlowApplyLog(config.slowLimits()));
   }
 
-  private Optional<CallTracing> startTracing(ResourceStack resources) {
-    Optional<CallTracing> started = config.tracing().map(CallTracing::start);
+  private Optional<CallTracer> startTracing(ResourceStack resources) {
+    Optional<CallTracer> started = config.tracing().map(Supplier::get);
     started.ifPresent(tracer -> resources.add("tracing", tracer::close));
     return started;
   }

@@ -1,8 +1,6 @@
 /**
- * The server process {@code balsa}: start and stop of a member, bootstrap, restore and self-repair.
- *
- * <p>Depends on every other package except {@code ctl}. {@link io.balsa.kv.server.BalsaMain} is the program;
- * {@link io.balsa.kv.server.KvServer} runs a member in any JVM.
+ * Start and stop of a member, bootstrap, restore and self-repair. {@link io.balsa.kv.server.KvServer} runs a member in
+ * any JVM.
  */
 @NullMarked
 package io.balsa.kv.server;

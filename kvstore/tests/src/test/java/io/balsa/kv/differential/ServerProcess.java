@@ -2,7 +2,7 @@ package io.balsa.kv.differential;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.balsa.kv.server.BalsaMain;
+import io.balsa.kv.daemon.BalsaMain;
 import io.balsa.kv.server.TestPorts;
 import java.io.BufferedReader;
 import java.io.IOException;

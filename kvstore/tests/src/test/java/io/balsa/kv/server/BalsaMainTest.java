@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.daemon.BalsaMain;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;

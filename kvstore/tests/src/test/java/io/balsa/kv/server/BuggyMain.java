@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.daemon.BalsaMain;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -24,7 +24,7 @@ final class LauncherOptionsTest {
     Path cache = Files.createFile(home.resolve("lib/balsa.aot"));
     assertThat(jvmArguments(home.resolve("bin/balsa"), "--name=n1"))
         .contains("-XX:AOTCache=" + cache)
-        .endsWith("io.balsa.kv.server.BalsaMain", "--name=n1");
+        .endsWith("io.balsa.kv.daemon.BalsaMain", "--name=n1");
   }
 
   /** Without this compiler, hashing a large snapshot takes three times as much CPU time. */

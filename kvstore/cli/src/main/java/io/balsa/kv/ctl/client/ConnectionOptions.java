@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl.client;
 
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.server.discovery.SrvLookup;
+import io.balsa.kv.daemon.discovery.SrvLookup;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;

@@ -14,12 +14,12 @@ public record ConsistencySettings(Duration pause, boolean atStart) {
 
   /** The flags can shorten the interval but not extend it, because a comparison is cheap in Balsa. */
   static ConsistencySettings of(Flags flags) {
-    Duration hashes = ServerConfig.duration(flags, "compact-hash-check-time");
+    Duration hashes = flags.duration("compact-hash-check-time");
     if (hashes.isZero()) {
       throw new UsageException("--compact-hash-check-time must be greater than 0");
     }
     Duration pause =
-        Stream.of(ServerConfig.duration(flags, "corrupt-check-time"), hashes)
+        Stream.of(flags.duration("corrupt-check-time"), hashes)
             .filter(given -> !given.isZero() && given.compareTo(ConsistencyChecker.PAUSE) < 0)
             .min(Duration::compareTo)
             .orElse(ConsistencyChecker.PAUSE);

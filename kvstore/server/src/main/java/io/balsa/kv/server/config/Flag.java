@@ -5,7 +5,7 @@ package io.balsa.kv.server.config;
  *
  * @param description what an honoured flag does, what replaces a refused flag, or why Balsa doesn't need the flag
  */
-record Flag(
+public record Flag(
     String section,
     String name,
     String defaultValue,
@@ -40,12 +40,12 @@ record Flag(
     return kind == Kind.GATE;
   }
 
-  boolean isBoolean() {
+  public boolean isBoolean() {
     return kind != Kind.TEXT;
   }
 
   /** Whether the value is a duration such as {@code 300ms}. All durations have a default. */
-  boolean isDuration() {
+  public boolean isDuration() {
     return defaultValue.matches("[0-9]+(ns|us|ms|s|m|h)");
   }
 

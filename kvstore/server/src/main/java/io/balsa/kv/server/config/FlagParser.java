@@ -9,7 +9,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -17,9 +16,6 @@ import java.util.stream.Collectors;
 /** Reads flags from the environment and the command line, or only from the configuration file, as in etcd. */
 final class FlagParser {
   private static final String ENV_PREFIX = "ETCD_";
-
-  /** Flags that can't be set in the environment. Many container images set ETCD_VERSION for other purposes. */
-  static final Set<String> COMMANDS = Set.of("version", "help");
 
   private static final String CONFIG_FILE = "config-file";
 
@@ -64,7 +60,7 @@ final class FlagParser {
             String name =
                 variable.substring(ENV_PREFIX.length()).toLowerCase(Locale.ROOT).replace('_', '-');
             Optional<Flag> flag =
-                FlagTable.find(name).filter(found -> !COMMANDS.contains(found.name()));
+                FlagTable.find(name).filter(found -> !FlagTable.COMMANDS.contains(found.name()));
             if (flag.isPresent()) {
               put(flag.get(), value, variable);
             } else {
@@ -100,7 +96,9 @@ final class FlagParser {
   /** Replaces all flags with those in the configuration file, if there is one. */
   private void readConfigFile() {
     Setting file = given.get(CONFIG_FILE);
-    if (file == null || file.value().isEmpty() || COMMANDS.stream().anyMatch(given::containsKey)) {
+    if (file == null
+        || file.value().isEmpty()
+        || FlagTable.COMMANDS.stream().anyMatch(given::containsKey)) {
       return;
     }
     given.remove(CONFIG_FILE);
@@ -117,7 +115,8 @@ final class FlagParser {
     }
     given.clear();
     given.put(CONFIG_FILE, file);
-    ConfigFile.read(Path.of(file.value()))
+    ProgramFeatures.neededBy(CONFIG_FILE)
+        .readConfigFile(Path.of(file.value()))
         .forEach((flag, setting) -> given.put(flag.name(), setting));
   }
 
@@ -158,14 +157,7 @@ final class FlagParser {
 
   /** Rejects a refused flag, unless it has its default value and therefore no effect. */
   private static void rejectRefused(Flag flag, Flags flags) {
-    if (flag.treatment() != Treatment.REFUSED || flags.given(flag.name()).isEmpty()) {
-      return;
-    }
-    boolean isDefault =
-        flag.isBoolean()
-            ? flags.isOn(flag.name()) == Boolean.parseBoolean(flag.defaultValue())
-            : flags.get(flag.name()).equals(flag.defaultValue());
-    if (!isDefault) {
+    if (flag.treatment() == Treatment.REFUSED && !flags.isDefault(flag.name())) {
       String value = flag.isBoolean() ? "=" + flags.isOn(flag.name()) : "";
       throw flags.withSource(
           new UsageException(flag.spelling() + value + " isn't supported: " + flag.description()));

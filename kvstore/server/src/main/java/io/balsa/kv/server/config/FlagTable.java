@@ -15,9 +15,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /** All flags of Balsa and etcd 3.7, and those that etcd removed, from the resource {@code flags.txt}. Immutable. */
-final class FlagTable {
+public final class FlagTable {
+  /** Flags that can't be set in the environment. Many container images set ETCD_VERSION for other purposes. */
+  public static final Set<String> COMMANDS = Set.of("version", "help");
+
   static final String GATES = "feature-gates";
 
   private static final String EXPERIMENTAL = "experimental-";
@@ -44,7 +48,7 @@ final class FlagTable {
   }
 
   /** Finds a flag by its current or a former name, which may have the prefix {@code experimental-}. */
-  static Optional<Flag> find(String name) {
+  public static Optional<Flag> find(String name) {
     Flag successor = FLAGS.get(SUCCESSORS.getOrDefault(name, ""));
     if (successor != null) {
       return Optional.of(successor);

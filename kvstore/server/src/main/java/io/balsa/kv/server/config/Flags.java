@@ -1,6 +1,7 @@
 package io.balsa.kv.server.config;
 
 import io.balsa.kv.model.UsageException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -19,7 +21,7 @@ public final class Flags {
   private final List<String> warnings;
 
   /** The value of a flag and, for error messages, its source, which is empty for the command line. */
-  record Setting(String value, String source) {}
+  public record Setting(String value, String source) {}
 
   Flags(SortedMap<String, Setting> given, List<String> warnings) {
     this.given = given;
@@ -32,23 +34,53 @@ public final class Flags {
   }
 
   /** Returns the value of a flag, or its default. */
-  String get(String name) {
+  public String get(String name) {
     return given(name).orElseGet(() -> FlagTable.get(name).defaultValue());
   }
 
   /** Returns the value of a flag if it is set and not empty. */
-  Optional<String> given(String name) {
+  public Optional<String> given(String name) {
     return Optional.ofNullable(given.get(name))
         .map(Setting::value)
         .filter(value -> !value.isEmpty());
   }
 
   /** Returns the elements of a comma-separated value. */
-  List<String> list(String name) {
+  public List<String> list(String name) {
     return Arrays.stream(get(name).split(","))
         .map(String::strip)
         .filter(value -> !value.isEmpty())
         .toList();
+  }
+
+  public long number(String name, long min, long max) {
+    long value = parsed(name, Long::parseLong, "a number");
+    if (value < min || value > max) {
+      throw new UsageException(
+          "--" + name + " must be from " + min + " to " + max + ", not " + value);
+    }
+    return value;
+  }
+
+  public Duration duration(String name) {
+    return parsed(name, GoDuration::parse, "a duration such as 300ms or 2h45m");
+  }
+
+  private <T> T parsed(String name, Function<String, T> parser, String expected) {
+    String text = get(name);
+    try {
+      return parser.apply(text);
+    } catch (IllegalArgumentException e) {
+      throw new UsageException("--" + name + " must be " + expected + ", not '" + text + "'");
+    }
+  }
+
+  /** Returns whether a flag has its default value, and therefore no effect. */
+  public boolean isDefault(String name) {
+    Flag flag = FlagTable.get(name);
+    return flag.isBoolean()
+        ? isOn(name) == Boolean.parseBoolean(flag.defaultValue())
+        : get(name).equals(flag.defaultValue());
   }
 
   public boolean isOn(String name) {
@@ -66,7 +98,7 @@ public final class Flags {
    * Adds to an error message where the flags in it were set, for example in the variable {@code ETCD_NAME}. Flags on
    * the command line need no source.
    */
-  UsageException withSource(UsageException error) {
+  public UsageException withSource(UsageException error) {
     String message = String.valueOf(error.getMessage());
     Set<String> sources = new LinkedHashSet<>();
     given.forEach(

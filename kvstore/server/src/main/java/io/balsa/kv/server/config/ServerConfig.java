@@ -3,7 +3,6 @@ package io.balsa.kv.server.config;
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
 import io.balsa.kv.http.latency.SlowLimits;
-import io.balsa.kv.http.tracing.TracingSettings;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
@@ -15,7 +14,6 @@ import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.server.directory.DataDirectory;
-import io.balsa.kv.server.discovery.ClusterDiscovery;
 import io.balsa.kv.server.port.ClientPort;
 import io.balsa.kv.server.port.HttpEndpoint;
 import io.balsa.kv.server.port.HttpEndpoint.ConsoleLocation;
@@ -32,7 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -79,7 +77,7 @@ public record ServerConfig(
     ConsistencySettings consistency,
     SlowLimits slowLimits,
     QuotaSettings quotas,
-    Optional<TracingSettings> tracing) {
+    Optional<Supplier<CallTracer>> tracing) {
 
   /**
    * The URLs on which a member listens, and those that it advertises.
@@ -133,7 +131,7 @@ public record ServerConfig(
     TlsFlags peerTls = TlsFlags.peerPort(flags);
     requireCertificate("", urls.listenWithClientTls(), clientTls);
     requireCertificate("peer-", urls.listenPeer(), peerTls);
-    int requestBytesMax = (int) number(flags, "max-request-bytes", 1, REQUEST_BYTES_MAX);
+    int requestBytesMax = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
     MemoryPlan memory = new MemoryPlan(heapBytes(flags), requestBytesMax + COMMAND_ENVELOPE_BYTES);
     return new ServerConfig(
@@ -150,28 +148,41 @@ public record ServerConfig(
         raft(flags, memory),
         clientPort,
         http(flags, clientPort.messageBytesMax(), urls),
-        (int) number(flags, "max-txn-ops", 1, 1 << 20),
+        (int) flags.number("max-txn-ops", 1, 1 << 20),
         quota(flags),
         flags.isOn("balsa-manual-nospace-disarm"),
         flags.isOn("balsa-self-repair"),
         flags.isOn("balsa-serve-after-replay"),
         flags.isOn("strict-reconfig-check"),
-        (int) number(flags, "max-learners", 1, LEARNERS_MAX),
+        (int) flags.number("max-learners", 1, LEARNERS_MAX),
         watchProgressInterval(flags),
-        (int) number(flags, "compaction-batch-limit", 1, 1 << 24),
-        duration(flags, "compaction-sleep-interval"),
+        (int) flags.number("compaction-batch-limit", 1, 1 << 24),
+        flags.duration("compaction-sleep-interval"),
         autoCompaction(flags),
         MetricsSettings.of(flags),
         auth(flags),
-        DiscoveryFlags.parse(flags),
+        discovery(flags),
         flags.isOn("socket-reuse-port"),
         StorageSettings.of(flags, dataDir),
         ConsistencySettings.of(flags),
         SlowLimits.of(
-            duration(flags, "warning-unary-request-duration"),
-            duration(flags, "warning-apply-duration")),
+            flags.duration("warning-unary-request-duration"),
+            flags.duration("warning-apply-duration")),
         QuotaFlags.parse(flags),
-        TracingFlags.parse(flags));
+        tracing(flags));
+  }
+
+  private static Optional<ClusterDiscovery> discovery(Flags flags) {
+    return Stream.of("discovery-srv", "discovery-endpoints", "discovery-token")
+        .filter(name -> !flags.isDefault(name))
+        .findFirst()
+        .map(name -> ProgramFeatures.neededBy(name).discovery(flags));
+  }
+
+  private static Optional<Supplier<CallTracer>> tracing(Flags flags) {
+    return Optional.of("enable-distributed-tracing")
+        .filter(flags::isOn)
+        .map(name -> ProgramFeatures.neededBy(name).tracing(flags));
   }
 
   private static void requireCertificate(String prefix, List<URI> urls, TlsFlags tls) {
@@ -353,17 +364,16 @@ public record ServerConfig(
   }
 
   private static RaftConfig raft(Flags flags, MemoryPlan memory) {
-    Duration election =
-        Duration.ofMillis(number(flags, "election-timeout", 1, ELECTION_MILLIS_MAX));
+    Duration election = Duration.ofMillis(flags.number("election-timeout", 1, ELECTION_MILLIS_MAX));
     Duration request = Duration.ofSeconds(5).plus(election.multipliedBy(2));
     // Two followers may be catching up with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
-    long snapshotRate = number(flags, "balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
+    long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       return RaftConfig.builder()
           .heartbeatInterval(
-              Duration.ofMillis(number(flags, "heartbeat-interval", 1, ELECTION_MILLIS_MAX)))
+              Duration.ofMillis(flags.number("heartbeat-interval", 1, ELECTION_MILLIS_MAX)))
           .electionTimeout(election)
           .proposalTimeout(request)
           .readTimeout(request)
@@ -374,8 +384,8 @@ public record ServerConfig(
           .inflightBytesMax(inflightBytes)
           .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
           .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
-          .snapshotEveryEntries(number(flags, "snapshot-count", 1, Long.MAX_VALUE))
-          .keepEntries(number(flags, "snapshot-catchup-entries", 0, Long.MAX_VALUE))
+          .snapshotEveryEntries(flags.number("snapshot-count", 1, Long.MAX_VALUE))
+          .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
           .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
           .bootstrapQuorum(bootstrapQuorum(flags))
           .quiesceAfter(Duration.ZERO) // Quiescence only helps hosts with many groups.
@@ -397,23 +407,23 @@ public record ServerConfig(
   }
 
   private static ClientPort.Settings clientPort(Flags flags, int requestBytesMax) {
-    long streams = number(flags, "max-concurrent-streams", 1, 0xffff_ffffL);
-    Duration interval = duration(flags, "grpc-keepalive-interval");
-    Duration timeout = duration(flags, "grpc-keepalive-timeout");
+    long streams = flags.number("max-concurrent-streams", 1, 0xffff_ffffL);
+    Duration interval = flags.duration("grpc-keepalive-interval");
+    Duration timeout = flags.duration("grpc-keepalive-timeout");
     // As in etcd, 0 in either flag disables pings. Java's gRPC rejects 0, but disables pings if the
     // interval is longer than 1000 days.
     boolean hasPings = !interval.isZero() && !timeout.isZero();
     return new ClientPort.Settings(
         requestBytesMax,
         (int) Math.min(streams, Integer.MAX_VALUE),
-        duration(flags, "grpc-keepalive-min-time"),
+        flags.duration("grpc-keepalive-min-time"),
         hasPings ? interval : NEVER,
         hasPings ? timeout : NEVER);
   }
 
   /** As in etcd, 0 means the default interval. */
   private static Duration watchProgressInterval(Flags flags) {
-    Duration given = duration(flags, "watch-progress-notify-interval");
+    Duration given = flags.duration("watch-progress-notify-interval");
     return given.isZero() ? WatchConfig.DEFAULT.progressInterval() : given;
   }
 
@@ -457,7 +467,7 @@ public record ServerConfig(
    * no limit.
    */
   private static long quota(Flags flags) {
-    long given = number(flags, "quota-backend-bytes", Long.MIN_VALUE, Long.MAX_VALUE);
+    long given = flags.number("quota-backend-bytes", Long.MIN_VALUE, Long.MAX_VALUE);
     return given == 0 ? DEFAULT_QUOTA_BYTES : given;
   }
 
@@ -467,12 +477,12 @@ public record ServerConfig(
     String name = "auto-compaction-retention";
     return switch (mode) {
       case "revision" ->
-          new AutoCompactionConfig(Duration.ZERO, number(flags, name, 0, Long.MAX_VALUE));
+          new AutoCompactionConfig(Duration.ZERO, flags.number(name, 0, Long.MAX_VALUE));
       case "periodic" ->
           new AutoCompactionConfig(
               flags.get(name).matches("[0-9]+")
-                  ? Duration.ofHours(number(flags, name, 0, RETENTION_HOURS_MAX))
-                  : duration(flags, name),
+                  ? Duration.ofHours(flags.number(name, 0, RETENTION_HOURS_MAX))
+                  : flags.duration(name),
               0);
       default ->
           throw new UsageException(
@@ -483,8 +493,8 @@ public record ServerConfig(
   private static AuthConfig auth(Flags flags) {
     return new AuthConfig(
         jwt(flags.get("auth-token")),
-        Duration.ofSeconds(number(flags, "auth-token-ttl", 1, 1 << 30)),
-        (int) number(flags, "bcrypt-cost", 4, 31),
+        Duration.ofSeconds(flags.number("auth-token-ttl", 1, 1 << 30)),
+        (int) flags.number("bcrypt-cost", 4, 31),
         flags.isOn("client-cert-auth"));
   }
 
@@ -500,29 +510,6 @@ public record ServerConfig(
       return Optional.of(JwtFlag.parse(token.substring(prefix.length())));
     } catch (IllegalArgumentException e) {
       throw new UsageException("--auth-token=jwt: " + e.getMessage());
-    }
-  }
-
-  static long number(Flags flags, String name, long min, long max) {
-    long value = parsed(flags, name, Long::parseLong, "a number");
-    if (value < min || value > max) {
-      throw new UsageException(
-          "--" + name + " must be from " + min + " to " + max + ", not " + value);
-    }
-    return value;
-  }
-
-  static Duration duration(Flags flags, String name) {
-    return parsed(flags, name, GoDuration::parse, "a duration such as 300ms or 2h45m");
-  }
-
-  private static <T> T parsed(
-      Flags flags, String name, Function<String, T> parser, String expected) {
-    String text = flags.get(name);
-    try {
-      return parser.apply(text);
-    } catch (IllegalArgumentException e) {
-      throw new UsageException("--" + name + " must be " + expected + ", not '" + text + "'");
     }
   }
 }

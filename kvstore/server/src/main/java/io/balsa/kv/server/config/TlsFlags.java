@@ -95,7 +95,7 @@ public record TlsFlags(
         flags.given(crlFlag).map(Path::of),
         clientAuth || trustedCa.isPresent(), // As in etcd, each of the two flags is sufficient.
         isSelfSigned,
-        (int) ServerConfig.number(flags, "self-signed-cert-validity", 1, YEARS_MAX),
+        (int) flags.number("self-signed-cert-validity", 1, YEARS_MAX),
         names,
         hosts,
         isPeerPort && !flags.isOn("peer-skip-client-san-verification"),
@@ -105,7 +105,7 @@ public record TlsFlags(
   }
 
   /** @throws UsageException if only one of the flags is set */
-  static Optional<KeyFiles> keyFiles(Flags flags, String certificate, String key) {
+  public static Optional<KeyFiles> keyFiles(Flags flags, String certificate, String key) {
     Optional<Path> certificateFile = flags.given(certificate).map(Path::of);
     Optional<Path> keyFile = flags.given(key).map(Path::of);
     if (certificateFile.isPresent() != keyFile.isPresent()) {

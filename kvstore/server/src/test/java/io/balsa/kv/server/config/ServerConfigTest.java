@@ -7,7 +7,6 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
-import io.balsa.kv.server.log.LogSettings;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.net.URI;
 import java.nio.file.Path;
@@ -15,10 +14,8 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -219,45 +216,17 @@ final class ServerConfigTest {
         .isEqualTo(new AutoCompactionConfig(Duration.ZERO, 1000));
   }
 
-  @Test
-  void logFlagsAreParsedSeparately(@TempDir Path dir) {
-    assertThat(log()).isEqualTo(LogSettings.stderr("info"));
-    assertThat(log("--log-level=FATAL").level()).isEqualTo("error");
-    Path file = dir.resolve("etcd.log");
-    LogSettings rotated =
-        log(
-            "--log-format=json",
-            "--log-outputs=stdout," + file,
-            "--enable-log-rotation",
-            "--log-rotation-config-json={\"maxsize\": 5, \"maxbackups\": 3, \"compress\": true}");
-    assertThat(rotated)
-        .isEqualTo(
-            new LogSettings(
-                "info",
-                LogSettings.Format.JSON,
-                List.of(LogSettings.Stream.STDOUT),
-                List.of(file),
-                Optional.of(new LogSettings.Rotation(5 << 20, 0, 3, false, true))));
-  }
-
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      value = {
-        "--log-level=loud | --log-level must be debug, info, warn or error, not 'loud'",
-        "--log-format=xml | --log-format must be console or json, not 'xml'",
-        "--log-outputs=/no/such/directory/log | can't write to the file /no/such/directory/log",
-        "--log-outputs=default,stdout | default and systemd/journal can't be combined",
-        "--enable-log-rotation | requires exactly one file",
-      })
-  void invalidLogFlagIsRejected(String flag, String message) {
-    assertThatThrownBy(() -> log(flag))
+  @CsvSource({
+    "--config-file, etcd.yml",
+    "--discovery-srv, example.org",
+    "--discovery-endpoints, localhost:2379",
+    "--enable-distributed-tracing, true"
+  })
+  void flagOfTheProgramIsRefusedWithoutIt(String flag, String value) {
+    assertThatThrownBy(() -> config(flag + "=" + value))
         .isInstanceOf(UsageException.class)
-        .hasMessageContaining(message);
-  }
-
-  private static LogSettings log(String... args) {
-    return LogFlags.parse(Flags.parse(List.of(args), new TreeMap<>()));
+        .hasMessageContainingAll(flag, "io.balsa:balsa-kv-cli");
   }
 
   @Test

@@ -1,0 +1,181 @@
+package io.balsa.kv.daemon;
+
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.balsa.kv.daemon.log.LogFlags;
+import io.balsa.kv.daemon.log.LogSettings;
+import io.balsa.kv.daemon.log.LogSetup;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UsageException;
+import io.balsa.kv.rpc.ServerVersion;
+import io.balsa.kv.server.KvServer;
+import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.config.FlagHelp;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.raft.failpoint.Failpoints;
+import java.security.Security;
+import java.util.List;
+import java.util.Locale;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The program {@code balsa}. Exit codes: 0 after a requested stop, 1 if the member can't start or continue, 2 for an
+ * invalid command line, 3 if the member was removed from its cluster and must not be restarted. For every code except
+ * 0, stderr contains an explanation.
+ */
+public final class BalsaMain {
+  private static final int STOPPED = 0;
+  private static final int FAILED = 1;
+  private static final int INVALID_USAGE = 2;
+  private static final int REMOVED = 3;
+
+  /** The process exits after this time even if closing takes longer. Acknowledged writes are already durable. */
+  private static final long STOP_MILLIS_MAX = 15_000;
+
+  /**
+   * A strong reference to gRPC's logger. Without it, the logger could be garbage-collected and lose its level, because
+   * java.util.logging stores only weak references.
+   */
+  private static final Logger GRPC_LOG = Logger.getLogger("io.grpc");
+
+  private BalsaMain() {}
+
+  public static void main(String[] args) {
+    HeapTrimmer.ofJvm().ifPresent(trimmer -> startTrimmer(trimmer, HeapTrimmer.PERIOD_SECONDS));
+    runAndExit(args);
+  }
+
+  /** Periodically runs a task that returns memory to the system. A JVM and the native executable need different ones. */
+  public static void startTrimmer(Runnable trimmer, long periodSeconds) {
+    var unused =
+        Executors.newSingleThreadScheduledExecutor(
+                new ThreadFactoryBuilder().setNameFormat("balsa-memory").setDaemon(true).build())
+            .scheduleWithFixedDelay(trimmer, periodSeconds, periodSeconds, TimeUnit.SECONDS);
+  }
+
+  /** Runs the program without starting a trimmer. */
+  public static void runAndExit(String[] args) {
+    disableDnsCache();
+    int code = run(List.of(args), MemberComponents.DEFAULT);
+    if (code != STOPPED) {
+      System.exit(code);
+    }
+  }
+
+  /**
+   * Disables the JVM's DNS cache, which returns the old address of a replaced container for 30 s. Must be called before
+   * the first DNS query. The setting is global, so only the program changes it, never the library.
+   */
+  static void disableDnsCache() {
+    Security.setProperty("networkaddress.cache.ttl", "0");
+    Security.setProperty("networkaddress.cache.negative.ttl", "0");
+  }
+
+  /** Runs the server until it fails or the member is removed. After a signal, the shutdown hook ends the process. */
+  public static int run(List<String> args, MemberComponents components) {
+    ServerConfig config;
+    Flags flags;
+    try {
+      flags = Flags.parse(args, new TreeMap<>(System.getenv()));
+      if (flags.isOn("version")) {
+        System.out.print(version());
+        return STOPPED;
+      }
+      if (flags.isOn("help")) {
+        System.out.print(FlagHelp.text());
+        return STOPPED;
+      }
+      configureLogging(LogFlags.parse(flags));
+      config = ServerConfig.of(flags);
+    } catch (UsageException e) {
+      return fail(INVALID_USAGE, e);
+    }
+    try {
+      return serve(config, flags, components);
+    } catch (RemovedException e) {
+      return fail(REMOVED, e);
+    } catch (StartupException e) {
+      return fail(FAILED, e);
+    } catch (RuntimeException e) {
+      LoggerFactory.getLogger(BalsaMain.class).error("unexpected error: can't start the member", e);
+      return FAILED;
+    }
+  }
+
+  private static int serve(ServerConfig config, Flags flags, MemberComponents components) {
+    org.slf4j.Logger log = LoggerFactory.getLogger(BalsaMain.class);
+    for (String warning : flags.warnings()) {
+      log.warn(warning);
+    }
+    for (String warning : config.warnings()) {
+      log.warn(warning);
+    }
+    if (Failpoints.areArmed()) {
+      log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
+    }
+    KvServer server = KvServer.open(config, components);
+    AtomicInteger exitCode = new AtomicInteger(STOPPED);
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));
+    server.publish(); // A member that has reported its readiness must handle SIGTERM.
+    var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
+    try {
+      server.stopped().join();
+      return STOPPED;
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof RemovedException removed) {
+        exitCode.set(REMOVED);
+        return fail(REMOVED, removed);
+      }
+      log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
+      exitCode.set(FAILED);
+      return FAILED;
+    }
+  }
+
+  /**
+   * Closes the server within a bounded time and exits with the given code. Without an explicit code, the JVM would exit
+   * with a code other than 0 after a signal, and a supervisor would report a failure.
+   */
+  private static void stop(KvServer server, int exitCode) {
+    Thread closing = new Thread(server::close, "balsa-close");
+    closing.setDaemon(true);
+    closing.start();
+    try {
+      closing.join(STOP_MILLIS_MAX);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    Runtime.getRuntime().halt(exitCode);
+  }
+
+  private static void configureLogging(LogSettings settings) {
+    LogSetup.use(settings);
+    GRPC_LOG.setLevel(Level.SEVERE);
+  }
+
+  private static int fail(int exitCode, RuntimeException e) {
+    System.err.println("balsa: " + e.getMessage());
+    return exitCode;
+  }
+
+  /** Returns the output of {@code --version}. The first line has etcd's format, which scripts parse. */
+  private static String version() {
+    return String.format(
+        Locale.ROOT,
+        "etcd Version: %s%nBalsa Version: %s%nJava Version: %s%nJava OS/Arch: %s/%s%n",
+        ServerVersion.ETCD,
+        ServerVersion.BALSA,
+        System.getProperty("java.version"),
+        System.getProperty("os.name").toLowerCase(Locale.ROOT),
+        System.getProperty("os.arch"));
+  }
+}

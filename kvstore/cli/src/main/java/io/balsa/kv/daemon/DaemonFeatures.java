@@ -1,0 +1,32 @@
+package io.balsa.kv.daemon;
+
+import io.balsa.kv.daemon.discovery.DiscoveryFlags;
+import io.balsa.kv.daemon.tracing.CallTracing;
+import io.balsa.kv.daemon.tracing.TracingSettings;
+import io.balsa.kv.server.config.CallTracer;
+import io.balsa.kv.server.config.ClusterDiscovery;
+import io.balsa.kv.server.config.Flag;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ProgramFeatures;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** Provides the configuration file, discovery and tracing to the member. Stateless. */
+public final class DaemonFeatures implements ProgramFeatures {
+  @Override
+  public Map<Flag, Flags.Setting> readConfigFile(Path file) {
+    return ConfigFile.read(file);
+  }
+
+  @Override
+  public ClusterDiscovery discovery(Flags flags) {
+    return DiscoveryFlags.parse(flags);
+  }
+
+  @Override
+  public Supplier<CallTracer> tracing(Flags flags) {
+    TracingSettings settings = TracingSettings.of(flags);
+    return () -> CallTracing.start(settings);
+  }
+}

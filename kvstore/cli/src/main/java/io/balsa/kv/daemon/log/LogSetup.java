@@ -1,0 +1,143 @@
+package io.balsa.kv.daemon.log;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ConfiguratorRank;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.FileAppender;
+import ch.qos.logback.core.Layout;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import ch.qos.logback.core.util.Duration;
+import ch.qos.logback.core.util.FileSize;
+import io.balsa.kv.daemon.log.LogSettings.Format;
+import io.balsa.kv.daemon.log.LogSettings.Rotation;
+import io.balsa.kv.daemon.log.LogSettings.Stream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Configures logback, which finds this class through {@link java.util.ServiceLoader}. Has no effect unless {@link #use}
+ * was called or {@code -Dbalsa.log.level} is set. There is no XML configuration, because loading it took a tenth of the
+ * server's start time.
+ */
+@ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
+public final class LogSetup extends ContextAwareBase implements Configurator {
+  private static final String LEVEL = "balsa.log.level";
+  private static final String OWN_FILE = "logback.configurationFile";
+  private static final String PATTERN =
+      "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0}: %msg%n%ex";
+
+  private static volatile @Nullable LogSettings chosen;
+
+  /** Whether logback has already requested its configuration. */
+  private static volatile boolean isLoaded;
+
+  /** The constructor that logback calls. */
+  public LogSetup() {}
+
+  /**
+   * Configures the log, also if loggers already exist. {@code -Dbalsa.log.level} overrides the level, and
+   * {@code -Dlogback.configurationFile} replaces the whole configuration.
+   */
+  public static void use(LogSettings settings) {
+    chosen = settings;
+    if (isLoaded
+        && System.getProperty(OWN_FILE) == null
+        && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      context.reset();
+      var unused = new LogSetup().configure(context);
+    }
+  }
+
+  @Override
+  public ExecutionStatus configure(LoggerContext context) {
+    isLoaded = true;
+    LogSettings settings = chosen;
+    String level = System.getProperty(LEVEL, settings == null ? "" : settings.level());
+    if (level.isEmpty() || System.getProperty(OWN_FILE) != null) {
+      return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+    }
+    configure(context, settings == null ? LogSettings.stderr(level) : settings);
+    context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(Level.toLevel(level, Level.INFO));
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  static void configure(LoggerContext context, LogSettings settings) {
+    Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.toLevel(settings.level(), Level.INFO));
+    for (Stream stream : settings.streams()) {
+      ConsoleAppender<ILoggingEvent> output = new ConsoleAppender<>();
+      output.setTarget(stream == Stream.STDOUT ? "System.out" : "System.err");
+      Layout<ILoggingEvent> layout = layout(settings.format(), context);
+      start(output, stream == Stream.JOURNAL ? new JournalLayout(layout) : layout, root);
+    }
+    for (Path file : settings.files()) {
+      FileAppender<ILoggingEvent> output =
+          settings
+              .rotation()
+              .map(rotation -> rotating(file, rotation, context))
+              .orElseGet(() -> growing(file));
+      start(output, layout(settings.format(), context), root);
+    }
+    context.getLogger("io.netty").setLevel(Level.WARN);
+    context.getLogger("io.grpc").setLevel(Level.WARN);
+  }
+
+  private static Layout<ILoggingEvent> layout(Format format, LoggerContext context) {
+    if (format == Format.JSON) {
+      return new JsonLayout();
+    }
+    PatternLayout layout = new PatternLayout();
+    layout.setContext(context);
+    layout.setPattern(PATTERN);
+    layout.start();
+    return layout;
+  }
+
+  private static FileAppender<ILoggingEvent> growing(Path file) {
+    FileAppender<ILoggingEvent> output = new FileAppender<>();
+    output.setFile(file.toString());
+    return output;
+  }
+
+  private static FileAppender<ILoggingEvent> rotating(
+      Path file, Rotation rotation, LoggerContext context) {
+    RollingFileAppender<ILoggingEvent> output = new RollingFileAppender<>();
+    output.setFile(file.toString());
+    SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
+    trigger.setContext(context);
+    trigger.setMaxFileSize(new FileSize(rotation.bytesMax()));
+    trigger.setCheckIncrement(Duration.buildByMilliseconds(100));
+    trigger.start();
+    BackupPolicy backups = new BackupPolicy(file, rotation);
+    backups.setContext(context);
+    backups.setParent(output);
+    backups.start();
+    output.setTriggeringPolicy(trigger);
+    output.setRollingPolicy(backups);
+    return output;
+  }
+
+  private static void start(
+      OutputStreamAppender<ILoggingEvent> output, Layout<ILoggingEvent> layout, Logger root) {
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+    encoder.setContext(root.getLoggerContext());
+    encoder.setCharset(StandardCharsets.UTF_8);
+    encoder.setLayout(layout);
+    encoder.start();
+    output.setContext(root.getLoggerContext());
+    output.setEncoder(encoder);
+    output.start();
+    root.addAppender(output);
+  }
+}

@@ -1,0 +1,195 @@
+package io.balsa.kv.daemon;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.kv.model.UsageException;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.TlsFlags;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class ConfigFileTest {
+  @TempDir private Path dir;
+
+  private Flags flags(String content, String... args) throws IOException {
+    Path file = Files.writeString(dir.resolve("etcd.yml"), content);
+    List<String> all = new ArrayList<>(List.of(args));
+    all.add("--config-file=" + file);
+    return Flags.parse(all, new TreeMap<>(Map.of("ETCD_MAX_TXN_OPS", "9")));
+  }
+
+  @Test
+  void fileContainsCompleteConfiguration() throws Exception {
+    Flags flags =
+        flags("name: m1\ninitial-cluster: m1=http://localhost:2380\n", "--max-learners=3");
+    ServerConfig config = ServerConfig.of(flags);
+    assertThat(config.name()).isEqualTo("m1");
+    assertThat(config.txnOpsMax()).isEqualTo(128);
+    assertThat(config.maxLearners()).isEqualTo(1);
+    assertThat(flags.warnings())
+        .singleElement()
+        .asString()
+        .endsWith("the complete configuration: --max-learners, ETCD_MAX_TXN_OPS");
+  }
+
+  /** The keys and values of the sample file that etcd's documentation recommends. */
+  @Test
+  void commonKeysAreAccepted() throws Exception {
+    ServerConfig config =
+        ServerConfig.of(
+            flags(
+                """
+                # comment
+                name: 'default'
+                data-dir:
+                snapshot-count: 10000
+                quota-backend-bytes: 0
+                listen-client-urls: http://localhost:2379,http://localhost:2479
+                advertise-client-urls: "http://localhost:2379"
+                cors:
+                discovery:
+                discovery-fallback: 'proxy'
+                strict-reconfig-check: no
+                proxy: 'off'
+                proxy-failure-wait: 5000
+                proxy-read-timeout: 0
+                client-transport-security:
+                  cert-file:
+                  client-cert-auth: false
+                peer-transport-security:
+                logger: zap
+                log-outputs: [stderr]
+                auto-compaction-mode: periodic
+                auto-compaction-retention: "1"
+                grpc-keepalive-timeout: 7000000000
+                """));
+    assertThat(config.urls().listenClient())
+        .hasSize(2)
+        .contains(URI.create("http://localhost:2479"));
+    assertThat(config.strictReconfigCheck()).isFalse();
+    assertThat(config.autoCompaction().period()).isEqualTo(Duration.ofHours(1));
+    assertThat(config.clientPort().keepAliveTimeout()).isEqualTo(Duration.ofSeconds(7));
+  }
+
+  @Test
+  void keysInSectionsCorrespondToFlags() throws Exception {
+    Path file =
+        Files.writeString(
+            dir.resolve("sections.yml"),
+            """
+            client-transport-security: {cert-file: c, client-cert-auth: true, allowed-hostname: [a, b]}
+            peer-transport-security: {cert-file: p, allowed-cn: [x], skip-client-san-verification: yes}
+            socket-options: {reuse-port: true}
+            discovery-config:
+              token: t
+              client: {endpoints: [e1, e2], secure: {cacert: ca}, auth: {username: u, password: w}}
+            """);
+    Map<String, String> values = new TreeMap<>();
+    ConfigFile.read(file).forEach((flag, setting) -> values.put(flag.name(), setting.value()));
+    assertThat(values)
+        .isEqualTo(
+            Map.ofEntries(
+                Map.entry("cert-file", "c"),
+                Map.entry("client-cert-auth", "true"),
+                Map.entry("client-cert-allowed-hostname", "a,b"),
+                Map.entry("peer-cert-file", "p"),
+                Map.entry("peer-cert-allowed-cn", "x"),
+                Map.entry("peer-skip-client-san-verification", "true"),
+                Map.entry("socket-reuse-port", "true"),
+                Map.entry("discovery-token", "t"),
+                Map.entry("discovery-endpoints", "e1,e2"),
+                Map.entry("discovery-cacert", "ca"),
+                Map.entry("discovery-user", "u"),
+                Map.entry("discovery-password", "w")));
+  }
+
+  @Test
+  void everyKeyOfEtcdIsKnown() throws Exception {
+    List<String> keys =
+        Files.readAllLines(Path.of("src/test/resources/etcd/config-keys-3.7.4.txt")).stream()
+            .filter(line -> !line.startsWith("#"))
+            .toList();
+    assertThat(keys).hasSizeGreaterThan(110);
+    for (String key : keys) {
+      int levels = key.split("\\.").length;
+      String content = "{" + key.replace(".", ": {") + ": null" + "}".repeat(levels);
+      Path file = Files.writeString(dir.resolve("key.yml"), content);
+      assertThatCode(() -> ConfigFile.read(file)).as(key).doesNotThrowAnyException();
+    }
+  }
+
+  @Test
+  void clientSectionRestrictsCommonNames() throws Exception {
+    TlsFlags tls =
+        ServerConfig.of(
+                flags(
+                    """
+                    client-transport-security:
+                      trusted-ca-file: ca
+                      allowed-cn: [ada, bob]
+                      skip-client-san-verification: true
+                    """))
+            .clientTls();
+    assertThat(tls.allowedNames()).containsExactly("ada", "bob");
+  }
+
+  @Test
+  void sectionsForTlsAreHonoured() throws Exception {
+    ServerConfig config =
+        ServerConfig.of(
+            flags(
+                """
+                listen-client-urls: https://localhost:2379
+                client-transport-security: {cert-file: c, key-file: k, trusted-ca-file: ca}
+                peer-transport-security: {auto-tls: true}
+                """));
+    assertThat(config.clientTls().certificate())
+        .contains(new TlsFlags.KeyFiles(Path.of("c"), Path.of("k")));
+    assertThat(config.clientTls().requiresClientCertificate()).isTrue();
+    assertThat(config.peerTls().isSelfSigned()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "max-txn-ops: x | --max-txn-ops must be a number, not 'x' (from max-txn-ops in line 2 of ",
+        "nmae: x | line 2 of FILE: unknown key nmae",
+        "name: [a | line 3 of FILE: invalid YAML",
+        "name: {a: b} | line 2 of FILE: name must be a single value or a list",
+        "client-transport-security: x | client-transport-security must contain lines of the form",
+        "data-dir: b | line 2 of FILE: data-dir sets --data-dir again, after data-dir in line 1 of",
+        "pre-vote: false | --pre-vote=false isn't supported: pre-vote is always on",
+        "help: true | unknown key help",
+        "discovery-config: {client: {auth: {token: t}}} | set username and password instead",
+      })
+  void errorNamesKeyAndLine(String line, String message) {
+    assertThatThrownBy(() -> ServerConfig.of(flags("data-dir: a\n" + line + "\n")))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining(message.replace("FILE", dir.resolve("etcd.yml").toString()))
+        .message()
+        .hasLineCount(1);
+  }
+
+  @Test
+  void missingFileIsReported() {
+    assertThatThrownBy(() -> Flags.parse(List.of("--config-file=/nope.yml"), new TreeMap<>()))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining("can't read the file")
+        .hasMessageContaining("/nope.yml");
+  }
+}

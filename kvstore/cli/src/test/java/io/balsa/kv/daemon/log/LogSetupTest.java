@@ -1,0 +1,134 @@
+package io.balsa.kv.daemon.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.LayoutBase;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.balsa.kv.daemon.log.LogSettings.Format;
+import io.balsa.kv.daemon.log.LogSettings.Rotation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
+
+final class LogSetupTest {
+  @TempDir private Path dir;
+  private final LoggerContext context = new LoggerContext();
+  private final Logger log = context.getLogger(LogSetupTest.class);
+  private Path file;
+
+  @BeforeEach
+  void createContext() {
+    context.setMDCAdapter(new LogbackMDCAdapter());
+    context.start();
+    file = dir.resolve("etcd.log");
+  }
+
+  @AfterEach
+  void close() {
+    context.stop();
+  }
+
+  private void configure(Format format, Optional<Rotation> rotation) {
+    LogSetup.configure(
+        context, new LogSettings("info", format, List.of(), List.of(file), rotation));
+  }
+
+  @Test
+  void jsonLineHasFieldNamesOfEtcd() throws Exception {
+    configure(Format.JSON, Optional.empty());
+    log.debug("hidden");
+    log.warn("slow \"disk\": {} ms", 7, new IOException("no space"));
+    JsonObject line = JsonParser.parseString(Files.readString(file)).getAsJsonObject();
+    assertThat(line.get("level").getAsString()).isEqualTo("warn");
+    assertThat(line.get("ts").getAsString())
+        .matches("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{6}Z");
+    assertThat(line.get("caller").getAsString()).matches("log/LogSetupTest\\.java:\\d+");
+    assertThat(line.get("msg").getAsString()).isEqualTo("slow \"disk\": 7 ms");
+    assertThat(line.get("error").getAsString()).isEqualTo("java.io.IOException: no space");
+    assertThat(line.get("stacktrace").getAsString()).contains("LogSetupTest");
+  }
+
+  @Test
+  void fullFileIsCompressedAndOldFilesAreDeleted() throws Exception {
+    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 2, false, true)));
+    Path unrelated = Files.createFile(dir.resolve("etcd-notes.log"));
+    Path old = Files.createFile(dir.resolve("etcd-2020-01-31T08-30-00.000.log"));
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (Files.exists(old) || backups().size() < 2) {
+      assertThat(System.nanoTime()).as("time to fill two files").isLessThan(deadline);
+      log.info("a line of the log");
+    }
+    context.stop(); // Waits until all files are compressed.
+    assertThat(backups())
+        .hasSize(2)
+        .allMatch(
+            name ->
+                name.matches("etcd-\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}\\.log\\.gz"));
+    assertThat(unrelated).exists();
+    assertThat(file).exists();
+  }
+
+  @Test
+  void fullFileIsNotCompressedOnLoggingThread() throws Exception {
+    configure(Format.CONSOLE, Optional.of(new Rotation(1000, 0, 0, false, true)));
+    ThreadPoolExecutor logback = (ThreadPoolExecutor) context.getExecutorService();
+    CountDownLatch release = new CountDownLatch(1);
+    for (int i = 0; i < logback.getCorePoolSize(); i++) {
+      var unused =
+          logback.submit(
+              () -> {
+                release.await();
+                return null;
+              });
+    }
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    while (logback.getQueue().isEmpty()) {
+      assertThat(System.nanoTime()).as("time to fill a file").isLessThan(deadline);
+      log.info("a line of the log");
+    }
+    assertThat(backups()).isEmpty();
+    release.countDown();
+    context.stop();
+    assertThat(backups()).isNotEmpty();
+  }
+
+  private List<String> backups() throws IOException {
+    try (Stream<Path> files = Files.list(dir)) {
+      return files
+          .map(path -> path.getFileName().toString())
+          .filter(name -> name.endsWith(".gz"))
+          .toList();
+    }
+  }
+
+  @Test
+  void journalLinesHavePriority() {
+    ILoggingEvent event =
+        new LoggingEvent("", context.getLogger("a"), Level.WARN, "x\ny", null, null);
+    assertThat(new JournalLayout(new PlainLayout()).doLayout(event)).isEqualTo("<4>x\n<4>y\n");
+  }
+
+  private static final class PlainLayout extends LayoutBase<ILoggingEvent> {
+    @Override
+    public String doLayout(ILoggingEvent event) {
+      return event.getFormattedMessage() + "\n";
+    }
+  }
+}

@@ -1,0 +1,11 @@
+package io.balsa.kv.server.config;
+
+import io.grpc.ServerInterceptor;
+
+/** Reports the calls of clients to a tracing system, until the member closes it. Thread-safe. */
+public interface CallTracer {
+  ServerInterceptor interceptor();
+
+  /** Sends the remaining spans, within a few seconds at most. */
+  void close();
+}

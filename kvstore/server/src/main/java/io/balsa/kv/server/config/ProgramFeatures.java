@@ -1,0 +1,29 @@
+package io.balsa.kv.server.config;
+
+import io.balsa.kv.model.UsageException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.ServiceLoader;
+import java.util.function.Supplier;
+
+/**
+ * The features that {@code balsa-kv-cli} provides as a service, so that applications with an embedded member needn't have
+ * their libraries. All methods throw a {@link UsageException} for an invalid setting.
+ */
+public interface ProgramFeatures {
+  Map<Flag, Flags.Setting> readConfigFile(Path file);
+
+  ClusterDiscovery discovery(Flags flags);
+
+  /** Returns a function that starts the tracer. */
+  Supplier<CallTracer> tracing(Flags flags);
+
+  /** Returns the features, or refuses the flag that needs them if they aren't on the class path. */
+  static ProgramFeatures neededBy(String flag) {
+    String refusal =
+        "--%s belongs to the program balsa: remove it, or depend on io.balsa:balsa-kv-cli";
+    return ServiceLoader.load(ProgramFeatures.class, ProgramFeatures.class.getClassLoader())
+        .findFirst()
+        .orElseThrow(() -> new UsageException(refusal.formatted(flag)));
+  }
+}

@@ -1,5 +1,0 @@
-/** Discovers a new cluster's initial members through DNS or an etcd cluster, instead of {@code --initial-cluster}. */
-@NullMarked
-package io.balsa.kv.server.discovery;
-
-import org.jspecify.annotations.NullMarked;

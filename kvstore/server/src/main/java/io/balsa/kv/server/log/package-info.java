@@ -1,5 +1,0 @@
-/** The server's own log: its settings, formats and outputs. Built on logback. */
-@NullMarked
-package io.balsa.kv.server.log;
-
-import org.jspecify.annotations.NullMarked;
