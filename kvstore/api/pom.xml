@@ -20,6 +20,16 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft</artifactId>
+    </dependency>
+    <!-- Only for a client that uses the network. -->
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
     </dependency>

@@ -37,6 +37,7 @@ final class ArchitectureTest {
       List.of(
           "proto",
           "api",
+          "client",
           "model",
           "state",
           "rpc",

@@ -2,9 +2,9 @@ package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.Txn;
 import io.balsa.kv.embedded.EmbeddedStoreExtension;
-import io.balsa.kv.embedded.StoreClient;
-import io.balsa.kv.embedded.Txn;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 

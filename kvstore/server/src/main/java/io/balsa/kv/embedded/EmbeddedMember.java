@@ -1,5 +1,6 @@
 package io.balsa.kv.embedded;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberComponents;
@@ -48,7 +49,7 @@ public final class EmbeddedMember implements AutoCloseable {
   private EmbeddedMember(KvServer server, List<URI> endpoints) {
     this.server = server;
     this.endpoints = endpoints;
-    this.client = new StoreClient(server.channel());
+    this.client = StoreClient.of(server.channel());
   }
 
   /**

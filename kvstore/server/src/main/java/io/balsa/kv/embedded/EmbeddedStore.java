@@ -1,5 +1,6 @@
 package io.balsa.kv.embedded;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.MemberComponents;
 import java.net.URI;

@@ -1,5 +1,6 @@
 package io.balsa.kv.embedded;
 
+import io.balsa.kv.client.StoreClient;
 import java.net.URI;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@
  *
  * <p>Start with {@link io.balsa.kv.embedded.EmbeddedStore}. In a test, register an
  * {@link io.balsa.kv.embedded.EmbeddedStoreExtension}. For one member of a cluster that runs in several processes, use
- * {@link io.balsa.kv.embedded.EmbeddedMember}. All of them offer a {@link io.balsa.kv.embedded.StoreClient}, which needs
+ * {@link io.balsa.kv.embedded.EmbeddedMember}. All of them offer a {@link io.balsa.kv.client.StoreClient}, which needs
  * no network, and the addresses for any other client of etcd.
  */
 @NullMarked

@@ -3,6 +3,12 @@ package io.balsa.kv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.client.KeyValue;
+import io.balsa.kv.client.Lease;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.Txn;
+import io.balsa.kv.client.Watch;
+import io.balsa.kv.client.WatchEvent;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.LeaseGrpc;

@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl.access;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.ctl.client.Client;
-import io.balsa.kv.ctl.client.KeySpan;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.Reply;

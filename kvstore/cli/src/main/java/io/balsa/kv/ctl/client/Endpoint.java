@@ -2,10 +2,10 @@ package io.balsa.kv.ctl.client;
 
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.MemberTarget;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthenticateRequest;
-import io.balsa.kv.rpc.MemberTarget;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;

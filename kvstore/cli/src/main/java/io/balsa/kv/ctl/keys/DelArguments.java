@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.keys;
 
-import io.balsa.kv.ctl.client.KeySpan;
+import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import java.util.Optional;
 import picocli.CommandLine.Option;
@@ -38,7 +39,7 @@ final class DelArguments {
   }
 
   DeleteRangeRequest request() {
-    KeySpan span = KeySpan.of(key, end, isPrefix, isFromKey);
+    KeySpan span = RangeOptions.span(key, end, isPrefix, isFromKey);
     return DeleteRangeRequest.newBuilder()
         .setKey(span.key())
         .setRangeEnd(span.end())

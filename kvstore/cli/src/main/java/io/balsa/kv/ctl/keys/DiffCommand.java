@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl.keys;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.ctl.client.Client;
-import io.balsa.kv.ctl.client.KeySpan;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;

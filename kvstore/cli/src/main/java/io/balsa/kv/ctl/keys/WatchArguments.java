@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.keys;
 
-import io.balsa.kv.ctl.client.KeySpan;
+import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import java.util.List;
@@ -56,7 +57,7 @@ final class WatchArguments {
       throw invalid("usage: watch KEY [END] [-- PROGRAM...]");
     }
     KeySpan span =
-        KeySpan.of(
+        RangeOptions.span(
             range.get(0),
             range.size() == 2 ? Optional.of(range.get(1)) : Optional.empty(),
             isPrefix,

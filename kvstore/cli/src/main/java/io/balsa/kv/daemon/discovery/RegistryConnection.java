@@ -1,13 +1,13 @@
 package io.balsa.kv.daemon.discovery;
 
 import io.balsa.kv.api.HostAndPort;
+import io.balsa.kv.client.MemberTarget;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KVGrpc.KVBlockingStub;
-import io.balsa.kv.rpc.MemberTarget;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.grpc.ManagedChannel;

@@ -1,19 +1,17 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.client;
 
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseGrpc;
-import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
-import io.balsa.kv.proto.LeaseRevokeResponse;
-import io.grpc.Channel;
-import io.grpc.stub.StreamObserver;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Lease implements AutoCloseable {
   private static final int RENEWALS_PER_TTL = 3;
 
-  private final Channel channel;
+  private final StoreClient client;
   private final ScheduledExecutorService timer;
   private final long id;
   private final Duration ttl;
@@ -38,14 +36,17 @@ public final class Lease implements AutoCloseable {
 
   private volatile boolean isClosed;
 
+  /** Null unless {@link #renewUntilClosed} was called. */
+  private volatile @Nullable Consumer<Status> onFailure;
+
   /** @param requestedAt a reading of {@link System#nanoTime} before the lease was requested */
   Lease(
-      Channel channel,
+      StoreClient client,
       ScheduledExecutorService timer,
       Set<Lease> open,
       LeaseGrantResponse granted,
       long requestedAt) {
-    this.channel = channel;
+    this.client = client;
     this.timer = timer;
     this.open = open;
     this.id = granted.getID();
@@ -78,18 +79,35 @@ public final class Lease implements AutoCloseable {
     return lost.copy();
   }
 
+  /** Returns whether the latest successful renewal was sent more than the TTL ago. */
+  public boolean isOverdue() {
+    return System.nanoTime() - renewedAt >= ttl.toNanos();
+  }
+
   /**
-   * Stops the renewals and revokes the lease, which deletes its keys. If the revocation fails, the lease expires after
-   * its TTL.
+   * Continues the renewals after {@link #lost}, for a holder that can't stop its work. They may succeed again, because a
+   * new leader extends all leases.
+   *
+   * @param listener receives the reason of each failed renewal, on a thread of the client
    */
+  public void renewUntilClosed(Consumer<Status> listener) {
+    onFailure = listener;
+  }
+
+  /** Stops the renewals and revokes the lease, which deletes its keys. If the future fails, the lease expires after its TTL. */
+  public CompletableFuture<Void> revoke() {
+    isClosed = true;
+    open.remove(this);
+    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
+    return UnaryResponseFuture.call(LeaseGrpc.newStub(client.channel())::leaseRevoke, request)
+        .thenAccept(revoked -> {});
+  }
+
+  /** Like {@link #revoke}, without the result. Idempotent. */
   @Override
   public void close() {
     if (!isClosed) {
-      isClosed = true;
-      open.remove(this);
-      UnaryResponseFuture<LeaseRevokeResponse> response = new UnaryResponseFuture<>();
-      LeaseGrpc.newStub(channel)
-          .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build(), response);
+      var unused = revoke();
     }
   }
 
@@ -105,30 +123,30 @@ public final class Lease implements AutoCloseable {
     try {
       var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      lose(); // the member is stopping
+      lose(); // The client is closed.
     }
   }
 
   private void renew() {
-    if (isClosed || lost.isDone()) {
+    if (isClosed || (lost.isDone() && onFailure == null)) {
       return;
     }
     long sentAt = System.nanoTime();
-    UnaryResponseFuture<LeaseKeepAliveResponse> response = new UnaryResponseFuture<>();
-    StreamObserver<LeaseKeepAliveRequest> requests =
-        LeaseGrpc.newStub(channel).withDeadlineAfter(ttl).leaseKeepAlive(response);
-    requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-    requests.onCompleted();
-    var unused = response.future().whenComplete((renewal, failure) -> onRenewal(renewal, sentAt));
+    var unused =
+        client
+            .renewLease(id)
+            .whenComplete((renewal, failure) -> onRenewal(renewal, failure, sentAt));
     scheduleRenewal();
   }
 
   /** @param renewal null if the renewal has failed; the next one may still be in time */
-  private void onRenewal(@Nullable LeaseKeepAliveResponse renewal, long sentAt) {
+  private void onRenewal(@Nullable LeaseKeepAliveResponse renewal, Throwable failure, long sentAt) {
     if (renewal == null) {
-      return;
-    }
-    if (renewal.getTTL() <= 0) {
+      Consumer<Status> listener = onFailure;
+      if (listener != null && !isClosed) {
+        listener.accept(Status.fromThrowable(failure));
+      }
+    } else if (renewal.getTTL() <= 0) {
       lose();
     } else if (sentAt - renewedAt > 0) {
       renewedAt = sentAt;
@@ -137,7 +155,7 @@ public final class Lease implements AutoCloseable {
   }
 
   private void loseIfExpired() {
-    if (System.nanoTime() - renewedAt >= ttl.toNanos()) {
+    if (isOverdue()) {
       lose();
     }
   }

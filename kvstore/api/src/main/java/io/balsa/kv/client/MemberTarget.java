@@ -1,4 +1,4 @@
-package io.balsa.kv.rpc;
+package io.balsa.kv.client;
 
 import static java.util.stream.Collectors.joining;
 

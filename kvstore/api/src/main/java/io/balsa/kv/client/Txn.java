@@ -1,4 +1,4 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.client;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.Compare;
@@ -130,15 +130,16 @@ public final class Txn {
   }
 
   private static RequestOp.Builder put(String key, String value, long lease) {
-    return RequestOp.newBuilder().setRequestPut(Requests.put(key, Bytes.utf8(value), lease));
+    return RequestOp.newBuilder()
+        .setRequestPut(StoreClient.putRequest(key, Bytes.utf8(value), lease));
   }
 
   private static RequestOp.Builder delete(String key) {
-    return RequestOp.newBuilder().setRequestDeleteRange(Requests.delete(Requests.Keys.one(key)));
+    return RequestOp.newBuilder().setRequestDeleteRange(KeySpan.of(key).delete());
   }
 
   private static RequestOp.Builder get(String key) {
-    return RequestOp.newBuilder().setRequestRange(Requests.range(Requests.Keys.one(key)));
+    return RequestOp.newBuilder().setRequestRange(KeySpan.of(key).range());
   }
 
   /** Executes the transaction. The future fails like those of {@link StoreClient}. */

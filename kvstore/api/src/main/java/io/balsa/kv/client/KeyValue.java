@@ -1,4 +1,4 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.client;
 
 import io.balsa.raft.model.Bytes;
 

@@ -1,4 +1,4 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.client;
 
 import io.balsa.kv.proto.Event;
 import java.util.Optional;

@@ -1,12 +1,20 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.client;
 
-import io.balsa.kv.api.KvError;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 /** Converts the response of a unary call into a future. */
 final class UnaryResponseFuture<T> implements StreamObserver<T> {
   private final CompletableFuture<T> future = new CompletableFuture<>();
+
+  /** @param method a method of an asynchronous stub */
+  static <Q, R> CompletableFuture<R> call(BiConsumer<Q, StreamObserver<R>> method, Q request) {
+    UnaryResponseFuture<R> response = new UnaryResponseFuture<>();
+    method.accept(request, response);
+    return response.future;
+  }
 
   CompletableFuture<T> future() {
     return future;
@@ -25,6 +33,9 @@ final class UnaryResponseFuture<T> implements StreamObserver<T> {
   /** Fails the future if there was no response: a stopping server may end a call with status OK but no response. */
   @Override
   public void onCompleted() {
-    future.completeExceptionally(KvError.LEADER_CHANGED.exception());
+    if (!future.isDone()) {
+      onError(
+          Status.UNAVAILABLE.withDescription("the member has ended the call").asRuntimeException());
+    }
   }
 }

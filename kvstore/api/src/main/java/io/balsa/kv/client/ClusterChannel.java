@@ -1,0 +1,85 @@
+package io.balsa.kv.client;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** A channel that sends all calls to one member until this member is unavailable, and then to the next. Thread-safe. */
+final class ClusterChannel extends Channel {
+  /** The calls that last as long as the caller wants, and therefore have no default deadline. */
+  private static final Set<String> UNLIMITED =
+      Set.of("Watch", "LeaseKeepAlive", "Snapshot", "Lock", "Campaign", "Observe");
+
+  private final List<MemberConnection> members;
+  private final Optional<Duration> timeout;
+  private final boolean retries;
+  private final AtomicReference<MemberConnection> current;
+
+  ClusterChannel(List<MemberConnection> members, Optional<Duration> timeout, boolean retries) {
+    this.members = members;
+    this.timeout = timeout;
+    this.retries = retries;
+    this.current = new AtomicReference<>(members.get(0));
+  }
+
+  @Override
+  public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+    boolean needsDeadline =
+        options.getDeadline() == null && !UNLIMITED.contains(method.getBareMethodName());
+    CallOptions limited =
+        needsDeadline ? timeout.map(options::withDeadlineAfter).orElse(options) : options;
+    return new RetryingCall<>(this, method, limited, retries ? members.size() - 1 : 0);
+  }
+
+  @Override
+  public String authority() {
+    return current().channel().authority();
+  }
+
+  Optional<Duration> timeout() {
+    return timeout;
+  }
+
+  boolean retries() {
+    return retries;
+  }
+
+  MemberConnection current() {
+    return Objects.requireNonNull(current.get());
+  }
+
+  /** Returns the member after one that is unavailable. New calls use it, unless another call has moved on before. */
+  MemberConnection leave(MemberConnection failed) {
+    failed.resetBackoff();
+    MemberConnection next = members.get((members.indexOf(failed) + 1) % members.size());
+    current.compareAndSet(failed, next);
+    return next;
+  }
+
+  /** See {@link StoreClient#connect}. */
+  Map<String, Status> connect(Duration limit) throws InterruptedException {
+    if (members.size() == 1 && current().awaitConnection(limit)) {
+      return Map.of(); // Without a choice, a probe would only delay the first request.
+    }
+    Map<String, Status> failures = new LinkedHashMap<>();
+    for (MemberConnection member : members) {
+      Status status = member.probe(limit);
+      if (status.isOk()) {
+        current.set(member);
+        return Map.of();
+      }
+      failures.put(member.url(), status);
+    }
+    return failures;
+  }
+}

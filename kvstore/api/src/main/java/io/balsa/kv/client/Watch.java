@@ -1,0 +1,168 @@
+package io.balsa.kv.client;
+
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** A running watch. If its member fails or loses its leader, it continues on another one after its last event. Thread-safe. */
+public final class Watch implements AutoCloseable {
+  private static final long RESUME_DELAY_MILLIS = 500;
+  private static final Metadata.Key<String> REQUIRE_LEADER =
+      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Channel channel;
+  private final WatchCreateRequest create;
+  private final BiConsumer<Watch, WatchResponse> listener;
+  private final boolean resumes;
+  private final CompletableFuture<Watch> created = new CompletableFuture<>();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  /** The first revision that the listener hasn't received; 0 while it is unknown. */
+  private volatile long nextRevision;
+
+  /** Null before the start and after the end. Guarded by this. */
+  private @Nullable ClientCall<WatchRequest, WatchResponse> call;
+
+  /** @param listener receives events, progress notifications and the cancellation */
+  Watch(
+      ClusterChannel channel,
+      WatchCreateRequest create,
+      BiConsumer<Watch, WatchResponse> listener) {
+    this.channel = channel;
+    this.create = create;
+    this.listener = listener;
+    // A fragment can end within a revision, where no watch can start.
+    this.resumes = channel.retries() && !create.getFragment();
+    this.nextRevision = create.getStartRevision();
+  }
+
+  /** The future completes when a member has created the watch. */
+  CompletableFuture<Watch> start() {
+    open();
+    return created;
+  }
+
+  private synchronized void open() {
+    if (hasEnded()) {
+      return;
+    }
+    Metadata headers = new Metadata();
+    if (resumes) {
+      headers.put(REQUIRE_LEADER, "true");
+    }
+    var opened = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+    call = opened;
+    opened.start(new Responses(opened), headers);
+    opened.request(1);
+    send(
+        WatchRequest.newBuilder()
+            .setCreateRequest(create.toBuilder().setStartRevision(nextRevision)));
+  }
+
+  synchronized void send(WatchRequest.Builder request) {
+    if (call != null) {
+      call.sendMessage(request.build());
+    }
+  }
+
+  /**
+   * Returns a future that completes after {@link #close}. It fails if the watch ends earlier: with a
+   * {@link io.grpc.StatusRuntimeException} if the client is closed, if the member stops and the client doesn't retry, or
+   * if the next events have been compacted; or with the exception that the listener has thrown.
+   */
+  public CompletableFuture<Void> ended() {
+    return ended.copy();
+  }
+
+  boolean hasEnded() {
+    return ended.isDone();
+  }
+
+  /** Ends the watch. The listener may still be running, but isn't called again. */
+  @Override
+  public void close() {
+    ended.complete(null);
+    cancel();
+  }
+
+  void fail(Throwable reason) {
+    ended.completeExceptionally(reason);
+    created.completeExceptionally(reason);
+    cancel();
+  }
+
+  private synchronized void cancel() {
+    if (call != null) {
+      call.cancel("the watch is no longer needed", null);
+      call = null;
+    }
+  }
+
+  private void receive(WatchResponse response) {
+    if (response.getCanceled()) {
+      listener.accept(this, response);
+      Status status = response.getCompactRevision() > 0 ? Status.OUT_OF_RANGE : Status.CANCELLED;
+      fail(status.withDescription(response.getCancelReason()).asRuntimeException());
+    } else if (response.getCreated()) {
+      if (nextRevision == 0) {
+        nextRevision = response.getHeader().getRevision() + 1;
+      }
+      created.complete(this);
+    } else {
+      long next = Math.max(nextRevision, deliveredThrough(response) + 1);
+      nextRevision = next;
+      listener.accept(this, response);
+    }
+  }
+
+  /** While a watch catches up, the header that etcd sends has a newer revision than the events. */
+  private static long deliveredThrough(WatchResponse response) {
+    int events = response.getEventsCount();
+    return events == 0
+        ? response.getHeader().getRevision()
+        : response.getEvents(events - 1).getKv().getModRevision();
+  }
+
+  /** Called by one thread at a time. The next response arrives only after the listener has returned. */
+  private final class Responses extends ClientCall.Listener<WatchResponse> {
+    private final ClientCall<?, ?> source;
+
+    Responses(ClientCall<?, ?> source) {
+      this.source = source;
+    }
+
+    @Override
+    public void onMessage(WatchResponse response) {
+      try {
+        receive(response);
+        source.request(1);
+      } catch (RuntimeException | Error e) {
+        fail(e);
+      }
+    }
+
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+      Status reason =
+          status.isOk() ? Status.UNAVAILABLE.withDescription("the member ended the watch") : status;
+      StatusRuntimeException failure = reason.asRuntimeException(trailers);
+      if (resumes && created.isDone() && StoreErrors.isUnavailable(failure)) {
+        CompletableFuture.delayedExecutor(RESUME_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+            .execute(Watch.this::open);
+      } else {
+        fail(failure);
+      }
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.balsa.kv.client;
+
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchProgressRequest;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Watch} from which a thread takes the responses of the API: events, progress notifications and the cancellation.
+ * After the last response, the methods throw the {@link io.grpc.StatusRuntimeException} that has ended it. Thread-safe.
+ */
+public final class WatchQueue implements AutoCloseable {
+  /** Further responses wait in the store. */
+  private static final int RESPONSES_MAX = 32;
+
+  /** An empty element marks the end. */
+  private final BlockingQueue<Optional<WatchResponse>> responses = new LinkedBlockingQueue<>();
+
+  private final Semaphore room = new Semaphore(RESPONSES_MAX);
+  private final Watch watch;
+  private volatile Status end = Status.CANCELLED;
+
+  WatchQueue(ClusterChannel channel, WatchCreateRequest create) {
+    watch = new Watch(channel, create, (source, response) -> add(response));
+    var unused = watch.ended().whenComplete((closed, failure) -> onEnd(failure));
+  }
+
+  Watch watch() {
+    return watch;
+  }
+
+  private void add(WatchResponse response) {
+    room.acquireUninterruptibly();
+    responses.add(Optional.of(response));
+  }
+
+  private void onEnd(@Nullable Throwable failure) {
+    if (failure != null) {
+      end = Status.fromThrowable(failure);
+    }
+    responses.add(Optional.empty());
+    room.release(RESPONSES_MAX);
+  }
+
+  /** Waits for the next response. */
+  public WatchResponse take() throws InterruptedException {
+    return unpack(responses.take());
+  }
+
+  /** Returns the next response; null if none arrives in time. */
+  public @Nullable WatchResponse poll(Duration timeout) throws InterruptedException {
+    Optional<WatchResponse> next = responses.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return next == null ? null : unpack(next);
+  }
+
+  private WatchResponse unpack(Optional<WatchResponse> next) {
+    if (next.isEmpty()) {
+      responses.add(next);
+      throw end.asRuntimeException();
+    }
+    room.release();
+    return next.get();
+  }
+
+  /** Asks for a response with the current revision. The member sends it when it has sent all earlier events. */
+  public void requestProgress() {
+    watch.send(
+        WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+  }
+
+  @Override
+  public void close() {
+    watch.close();
+  }
+}
