@@ -72,10 +72,8 @@
                   <excludes>
                     <exclude>module-info.java</exclude>
                     <exclude>io/balsa/raft/driver/</exclude>
-                    <exclude>io/balsa/raft/failpoint/</exclude>
-                    <exclude>io/balsa/raft/file/disk/</exclude>
+                    <exclude>io/balsa/raft/file/format/</exclude>
                     <exclude>io/balsa/raft/file/log/</exclude>
-                    <exclude>io/balsa/raft/invariant/</exclude>
                     <exclude>io/balsa/raft/protocol/</exclude>
                   </excludes>
                 </resource>

@@ -12,30 +12,21 @@ module io.balsa.raft {
   requires static org.jspecify;
 
   exports io.balsa.raft;
+  exports io.balsa.raft.failpoint;
   exports io.balsa.raft.file;
+  exports io.balsa.raft.file.disk;
+  exports io.balsa.raft.invariant;
   exports io.balsa.raft.memory;
   exports io.balsa.raft.message;
   exports io.balsa.raft.model;
   exports io.balsa.raft.runtime;
   exports io.balsa.raft.session;
   exports io.balsa.raft.spi;
-  exports io.balsa.raft.driver to
-      io.balsa.kv;
-  exports io.balsa.raft.failpoint to
-      io.balsa.kv,
-      io.balsa.raft.storage.rocksdb;
-  exports io.balsa.raft.file.disk to
-      io.balsa.kv,
+  exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
   exports io.balsa.raft.file.log to
-      io.balsa.kv,
       io.balsa.raft.testkit;
-  exports io.balsa.raft.invariant to
-      io.balsa.kv,
-      io.balsa.raft.storage.rocksdb,
-      io.balsa.raft.testkit,
-      io.balsa.raft.transport.netty;
   exports io.balsa.raft.protocol to
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.liveness to

@@ -1,7 +1,6 @@
 package io.balsa.kv;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -15,8 +14,10 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.raft.driver.OfflineLog;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -121,15 +122,25 @@ final class ArchitectureTest {
         .check(CLASSES);
   }
 
-  /** The exception is {@link OfflineLog}, which changes the log of a stopped member for a restore or a forced new cluster. */
+  /** Anybody can build such a store on the library. */
   @Test
-  void raftInternalsAreNotUsed() {
-    noClasses()
-        .should()
-        .dependOnClassesThat(
-            resideInAnyPackage("io.balsa.raft.driver..", "io.balsa.raft.protocol..")
-                .and(not(type(OfflineLog.class))))
-        .check(CLASSES);
+  void onlyThePublicApiOfTheLibraryIsUsed() throws IOException {
+    List<String> api = Files.readAllLines(Path.of("../../raft-core/core/api.txt"));
+    Set<String> publicPackages =
+        Set.of(
+            "io.balsa.raft.transport.netty",
+            "io.balsa.raft.transport.netty.tls",
+            "io.balsa.raft.storage.rocksdb");
+    assertThat(
+            CLASSES.stream()
+                .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+                .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+                .filter(type -> !publicPackages.contains(type.getPackageName()))
+                .map(type -> type.getName().replaceFirst("[$].*", ""))
+                .filter(name -> name.startsWith("io.balsa.raft."))
+                .distinct())
+        .isNotEmpty()
+        .isSubsetOf(api);
   }
 
   /** {@link URI#getHost} returns null for host names with an underscore, so {@link HostAndPort} parses all URLs. */

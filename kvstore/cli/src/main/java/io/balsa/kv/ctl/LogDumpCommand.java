@@ -2,7 +2,7 @@ package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.raft.file.log.FileLogAudit;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;

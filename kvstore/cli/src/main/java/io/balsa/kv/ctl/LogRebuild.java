@@ -1,9 +1,9 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.log.FileLogAudit;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;

@@ -3,7 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.StateFiles;
-import io.balsa.raft.file.log.FileLogAudit;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RestoredState;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.raft.file.log.FileLogAudit;
-import io.balsa.raft.file.log.FileLogAudit.Finding;
+import io.balsa.raft.file.FileLogAudit;
+import io.balsa.raft.file.FileLogAudit.Finding;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RestoredState;

@@ -2,8 +2,8 @@ package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.log.FileLogAudit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +37,7 @@ final class OfflineMemberLog implements AutoCloseable {
       DataDirectory.requireSupportedFormat(member);
     }
     Path log = dir.equals(member) ? DataDirectory.findLog(dir) : dir;
-    if (!FileLogAudit.isLog(log)) {
+    if (!FileLogAudit.isLog(Disk.ofSystem(), log)) {
       throw new CtlException(
           member != null
               ? "the log of this member is missing in "
@@ -76,7 +76,7 @@ final class OfflineMemberLog implements AutoCloseable {
   }
 
   FileLogAudit audit() {
-    return FileLogAudit.open(directory);
+    return FileLogAudit.open(Disk.ofSystem(), directory);
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
-import io.balsa.raft.driver.OfflineLog;
+import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;

@@ -2,7 +2,6 @@ package io.balsa.kv.server;
 
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.log.SegmentedLog;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
 
@@ -23,6 +22,6 @@ final class MemberLogStore {
 
   /** Like {@link #at}, but never flushes the log, for {@code --unsafe-no-fsync}. */
   static LogStore withoutFlush(Path dir) {
-    return SegmentedLog.on(new UnflushedDisk(Disk.ofSystem()), dir, SEGMENT_BYTES);
+    return FileLogStore.on(Disk.ofSystemWithoutFlush(), dir, SEGMENT_BYTES);
   }
 }

@@ -17,7 +17,7 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.store.FileTree;
-import io.balsa.raft.driver.OfflineLog;
+import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;

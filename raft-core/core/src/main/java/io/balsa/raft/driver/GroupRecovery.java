@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param log the content of the log after {@code write}
  * @param applied the last entry that the state machine's state includes after {@code restore}
  */
-record GroupRecovery(
+public record GroupRecovery(
     Optional<PersistBatch> write,
     Optional<SnapshotMeta> restore,
     RestoredState log,
@@ -53,7 +53,7 @@ record GroupRecovery(
    * be committed either (Log Matching).
    */
 
-  static GroupRecovery plan(
+  public static GroupRecovery plan(
       GroupId group,
       RestoredState restored,
       Optional<SnapshotMeta> snapshot,

@@ -1,7 +1,7 @@
 package io.balsa.raft.failpoint;
 
 /** Thrown by a failpoint that is armed with the action {@code fail}. */
-public final class FailpointException extends RuntimeException {
+final class FailpointException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   FailpointException(String name) {

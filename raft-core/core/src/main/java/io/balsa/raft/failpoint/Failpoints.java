@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@code crash}: halts the process like {@code kill -9}, with exit code 137.
  *   <li>{@code delay:MILLIS}: blocks the thread.
- *   <li>{@code fail}: throws a {@link FailpointException}, to simulate a bug.
+ *   <li>{@code fail}: throws an unchecked exception, to simulate a bug.
  * </ul>
  *
  * <p>With the suffix {@code @N}, only the Nth call triggers the action (default: the first). With {@code @N+}, the Nth

@@ -38,7 +38,12 @@ public final class FileLogStore implements LogStore {
    *     then left unchanged
    */
   public static FileLogStore at(Path directory, long segmentBytes) {
-    return new FileLogStore(SegmentedLog.on(Disk.ofSystem(), directory, segmentBytes));
+    return on(Disk.ofSystem(), directory, segmentBytes);
+  }
+
+  /** Like {@link #at(Path, long)}, but on the given disk. */
+  public static FileLogStore on(Disk disk, Path directory, long segmentBytes) {
+    return new FileLogStore(SegmentedLog.on(disk, directory, segmentBytes));
   }
 
   @Override

@@ -6,9 +6,8 @@ import io.balsa.raft.file.SnapshotLayout.Header;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.disk.DiskFile;
-import io.balsa.raft.file.disk.FileStreams;
-import io.balsa.raft.file.disk.ResourceShortage;
-import io.balsa.raft.file.disk.StoreFormatFile;
+import io.balsa.raft.file.format.FileStreams;
+import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
@@ -243,7 +242,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     String message = file + " " + cause.getMessage();
     return DataCorruptionException.findIn(cause).isPresent()
         ? new DataCorruptionException(message, cause)
-        : ResourceShortage.exception(message, cause);
+        : StorageException.ofRepeatable(message, cause);
   }
 
   /** An uncommitted snapshot. The output stays open until the commit or {@link #discard}. */

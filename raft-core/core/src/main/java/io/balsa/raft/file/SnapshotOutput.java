@@ -4,7 +4,7 @@ import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.DiskFile;
-import io.balsa.raft.file.disk.FileStreams;
+import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;

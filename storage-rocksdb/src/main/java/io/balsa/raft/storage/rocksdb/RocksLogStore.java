@@ -2,7 +2,7 @@ package io.balsa.raft.storage.rocksdb;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.OwnerFile;
+import io.balsa.raft.file.format.OwnerFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.DataCorruptionException;

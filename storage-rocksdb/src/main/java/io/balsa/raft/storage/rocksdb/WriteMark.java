@@ -1,7 +1,7 @@
 package io.balsa.raft.storage.rocksdb;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.TwoSlotFile;
+import io.balsa.raft.file.format.TwoSlotFile;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
 import java.nio.file.Path;

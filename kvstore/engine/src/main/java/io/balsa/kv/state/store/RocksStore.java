@@ -2,7 +2,6 @@ package io.balsa.kv.state.store;
 
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.file.disk.ResourceShortage;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
@@ -251,7 +250,7 @@ public final class RocksStore implements OrderedStore {
       return next;
     } catch (IOException e) {
       directory.deleteNext();
-      if (ResourceShortage.isCauseOf(e)) {
+      if (StorageException.isShortage(e)) {
         throw new StorageException.Retryable("can't store a received snapshot: " + e, e);
       }
       throw e;

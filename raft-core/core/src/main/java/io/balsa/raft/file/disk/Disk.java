@@ -2,9 +2,9 @@ package io.balsa.raft.file.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,8 +28,17 @@ public interface Disk {
     TRUNCATE
   }
 
+  /** Returns the file system of this machine. */
   static Disk ofSystem() {
-    return SystemDisk.INSTANCE;
+    return new SystemDisk(true);
+  }
+
+  /**
+   * Like {@link #ofSystem}, but nothing is ever flushed. Only for temporary data: after a power failure, a group with its
+   * log on this disk can lose committed entries or elect two leaders.
+   */
+  static Disk ofSystemWithoutFlush() {
+    return new SystemDisk(false);
   }
 
   DiskFile open(Path file, Access access) throws IOException;
@@ -59,8 +68,10 @@ public interface Disk {
 
   /** Reads a small file completely. */
   default byte[] read(Path file) throws IOException {
-    try (InputStream in = FileStreams.input(open(file, Access.READ))) {
-      return in.readAllBytes();
+    try (DiskFile opened = open(file, Access.READ)) {
+      ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(opened.size()));
+      opened.readFully(content, 0);
+      return Arrays.copyOf(content.array(), content.position());
     }
   }
 

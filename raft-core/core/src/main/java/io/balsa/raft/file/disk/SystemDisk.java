@@ -19,10 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-final class SystemDisk implements Disk {
-  static final SystemDisk INSTANCE = new SystemDisk();
-
-  private SystemDisk() {}
+record SystemDisk(boolean flushes) implements Disk {
 
   @Override
   public DiskFile open(Path file, Access access) throws IOException {
@@ -39,10 +36,10 @@ final class SystemDisk implements Disk {
                   StandardOpenOption.CREATE,
                   StandardOpenOption.TRUNCATE_EXISTING);
         };
-    return new SystemFile(FileChannel.open(file, options));
+    return new SystemFile(FileChannel.open(file, options), flushes);
   }
 
-  private record SystemFile(FileChannel channel) implements DiskFile {
+  private record SystemFile(FileChannel channel, boolean flushes) implements DiskFile {
     @Override
     public int read(ByteBuffer into, long offset) throws IOException {
       return channel.read(into, offset);
@@ -55,7 +52,9 @@ final class SystemDisk implements Disk {
 
     @Override
     public void force() throws IOException {
-      channel.force(false); // fdatasync, which also makes a new file size durable
+      if (flushes) {
+        channel.force(false); // fdatasync, which also makes a new file size durable
+      }
     }
 
     @Override
@@ -130,6 +129,9 @@ final class SystemDisk implements Disk {
 
   @Override
   public void force(Path directory) throws IOException {
+    if (!flushes) {
+      return;
+    }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }

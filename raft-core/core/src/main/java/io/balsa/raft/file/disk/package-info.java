@@ -1,7 +1,8 @@
 /**
- * The file system as an interface, so that tests can simulate power failures and I/O errors at every call.
+ * The file system as an interface, so that tests can simulate power failures and I/O errors at every call. The library's
+ * stores use it, and so can state machines that keep their own files.
  *
- * <p>Depends on {@code model}. Calls block. Never interrupt a thread during a call, because an interrupt closes the
+ * <p>Calls block. Never interrupt a thread during a call, because an interrupt closes the
  * file channel.
  */
 @NullMarked

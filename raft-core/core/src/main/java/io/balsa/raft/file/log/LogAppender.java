@@ -2,7 +2,6 @@ package io.balsa.raft.file.log;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
-import io.balsa.raft.file.disk.ResourceShortage;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
 import java.nio.ByteBuffer;
@@ -104,7 +103,7 @@ final class LogAppender {
     try {
       writeOut();
     } catch (StorageException e) {
-      if (ResourceShortage.isCauseOf(e)) {
+      if (StorageException.isShortage(e)) {
         throw new StorageException.Retryable(String.valueOf(e.getMessage()), e);
       }
       throw e;

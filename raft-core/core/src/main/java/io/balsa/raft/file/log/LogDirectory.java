@@ -1,7 +1,7 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.StoreFormatFile;
+import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.model.StorageException;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,6 @@ package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.disk.DiskFile;
-import io.balsa.raft.file.disk.ResourceShortage;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -118,9 +117,9 @@ final class SegmentPreallocator implements AutoCloseable {
       return next.join();
     } catch (CompletionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
-      throw ResourceShortage.exception(String.valueOf(cause.getMessage()), cause);
+      throw StorageException.ofRepeatable(String.valueOf(cause.getMessage()), cause);
     } catch (IOException e) {
-      throw ResourceShortage.exception("can't delete " + path + ": " + e, e);
+      throw StorageException.ofRepeatable("can't delete " + path + ": " + e, e);
     }
   }
 

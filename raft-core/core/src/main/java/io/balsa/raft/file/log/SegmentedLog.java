@@ -1,7 +1,7 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.OwnerFile;
+import io.balsa.raft.file.format.OwnerFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;

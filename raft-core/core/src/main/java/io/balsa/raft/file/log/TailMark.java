@@ -1,7 +1,7 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.TwoSlotFile;
+import io.balsa.raft.file.format.TwoSlotFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,8 @@ package io.balsa.raft.file.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.file.log.FileLogAudit.Finding;
+import io.balsa.raft.file.FileLogAudit;
+import io.balsa.raft.file.FileLogAudit.Finding;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.testkit.disk.MemoryDisk;

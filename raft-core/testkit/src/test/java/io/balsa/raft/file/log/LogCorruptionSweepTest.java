@@ -2,6 +2,7 @@ package io.balsa.raft.file.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;

@@ -1,7 +1,9 @@
-package io.balsa.raft.file.disk;
+package io.balsa.raft.file.format;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;

@@ -10,35 +10,27 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.function.Consumer;
 
 /**
  * A read-only view of the {@link SegmentedLog} of a stopped node, for diagnostic tools. Verifies every record like
- * {@link LogRecovery}, but repairs nothing, and reports corruption in {@link #findings} where possible. The log stays
+ * {@link LogRecovery}, but repairs nothing, and reports {@link #corruption} where possible. The log stays
  * locked until the view is closed. Not thread-safe.
  */
-public final class FileLogAudit implements AutoCloseable {
-  /**
-   * A problem in the log.
-   *
-   * @param isCorruption true for corrupt durable data; false for the remains of a crash, which the next start repairs
-   * @param description a text with the file and offset, or the group and index
-   */
-  public record Finding(boolean isCorruption, String description) {}
-
-  private static final long CHUNK_BYTES = 1 << 20;
+public final class ReadOnlyLog implements AutoCloseable {
 
   private final LogDirectory directory;
   private final ConcurrentNavigableMap<Long, Segment> segments;
-  private final List<Finding> findings = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
+  private Optional<String> corruption = Optional.empty();
 
   /** The groups whose entries were all found. Other groups are omitted, because some of their terms are unknown. */
   private final SortedMap<GroupId, GroupIndex> readable = new TreeMap<>();
 
-  private FileLogAudit(LogDirectory directory, ConcurrentNavigableMap<Long, Segment> segments) {
+  private ReadOnlyLog(LogDirectory directory, ConcurrentNavigableMap<Long, Segment> segments) {
     this.directory = directory;
     this.segments = segments;
     Disk disk = directory.disk();
@@ -46,12 +38,7 @@ public final class FileLogAudit implements AutoCloseable {
     recover(LogRecovery.readOnly(disk, segments, durable));
   }
 
-  /** Returns whether the directory contains a segmented log, or the remains of one. */
-  public static boolean isLog(Path directory) {
-    return isLog(Disk.ofSystem(), directory);
-  }
-
-  private static boolean isLog(Disk disk, Path directory) {
+  public static boolean isLog(Disk disk, Path directory) {
     try {
       return disk.exists(directory.resolve("store")) || LogDirectory.hasSegments(disk, directory);
     } catch (IOException e) {
@@ -59,12 +46,7 @@ public final class FileLogAudit implements AutoCloseable {
     }
   }
 
-  /** Throws {@link StorageException} if the directory isn't a log, has another format, or is in use. */
-  public static FileLogAudit open(Path directory) {
-    return open(Disk.ofSystem(), directory);
-  }
-
-  static FileLogAudit open(Disk disk, Path directory) {
+  public static ReadOnlyLog open(Disk disk, Path directory) {
     if (!isLog(disk, directory)) {
       throw new StorageException(directory + " isn't the directory of a file log");
     }
@@ -72,7 +54,7 @@ public final class FileLogAudit implements AutoCloseable {
     try {
       ConcurrentNavigableMap<Long, Segment> segments = opened.openSegments();
       try {
-        return new FileLogAudit(opened, segments);
+        return new ReadOnlyLog(opened, segments);
       } catch (RuntimeException e) {
         segments.values().forEach(Segment::release);
         throw e;
@@ -87,9 +69,9 @@ public final class FileLogAudit implements AutoCloseable {
     try {
       recovery.recover();
     } catch (StorageException | InvariantViolation e) {
-      findings.add(new Finding(true, String.valueOf(e.getMessage())));
+      corruption = Optional.of(String.valueOf(e.getMessage()));
     }
-    recovery.notes().forEach(note -> findings.add(new Finding(false, note)));
+    notes.addAll(recovery.notes());
     recovery
         .groups()
         .forEach(
@@ -100,18 +82,15 @@ public final class FileLogAudit implements AutoCloseable {
             });
   }
 
-  public boolean isDamaged() {
-    return findings.stream().anyMatch(Finding::isCorruption);
+  public Optional<String> corruption() {
+    return corruption;
   }
 
-  public List<Finding> findings() {
-    return findings;
+  /** Describes the remains of a crash. */
+  public List<String> notes() {
+    return notes;
   }
 
-  /**
-   * Returns the recoverable state of each group, with the incarnation of its last start. If the log is corrupt, the
-   * state includes only the records before the corruption. Groups whose state can't be determined are omitted.
-   */
   public SortedMap<GroupId, RestoredState> groups() {
     SortedMap<GroupId, RestoredState> groups = new TreeMap<>();
     readable.forEach((group, index) -> groups.put(group, index.restored()));
@@ -132,19 +111,6 @@ public final class FileLogAudit implements AutoCloseable {
       return reader.read(bytesMax);
     } finally {
       reader.releaseSegments();
-    }
-  }
-
-  /** Reads the readable entries from {@code fromIndex} to {@code toIndex} (exclusive), about a MiB at a time. */
-  public void readChunks(
-      GroupId group, long fromIndex, long toIndex, Consumer<List<Entry>> action) {
-    List<Entry> chunk;
-    for (long next = fromIndex; next < toIndex; next += chunk.size()) {
-      chunk = read(group, next, toIndex, CHUNK_BYTES);
-      if (chunk.isEmpty()) {
-        return;
-      }
-      action.accept(chunk);
     }
   }
 

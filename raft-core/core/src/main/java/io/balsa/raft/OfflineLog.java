@@ -1,5 +1,6 @@
-package io.balsa.raft.driver;
+package io.balsa.raft;
 
+import io.balsa.raft.driver.GroupRecovery;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -81,12 +82,7 @@ public final class OfflineLog {
           group + ": the log is empty and can't be recovered. Nothing was written");
     }
     GroupRecovery recovery =
-        GroupRecovery.plan(
-            group,
-            restored,
-            new GroupSnapshots(group, snapshots).latest(),
-            lastApplied,
-            Membership.NONE);
+        GroupRecovery.plan(group, restored, snapshots.latest(group), lastApplied, Membership.NONE);
     recovery.write().ifPresent(batch -> log.persist(List.of(batch)));
     RestoredState recovered = recovery.log();
     long term = recovered.hardState().term() + 1;

@@ -1,5 +1,7 @@
-package io.balsa.raft.file.disk;
+package io.balsa.raft.file.format;
 
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;

@@ -1,5 +1,6 @@
-package io.balsa.raft.file.disk;
+package io.balsa.raft.file.format;
 
+import io.balsa.raft.file.disk.DiskFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
