@@ -68,7 +68,7 @@ final class KeyFolders {
   private static List<KeyValue> read(ByteString key, ByteString end, int keysMax, ReadView view) {
     RangeRequest range =
         RangeRequest.newBuilder().setKey(key).setRangeEnd(end).setKeysOnly(true).build();
-    return view.page(range, keysMax, BYTES_MAX).kvs();
+    return view.page(range, keysMax, BYTES_MAX);
   }
 
   /** Prevents a page from starting before the range, for which the caller may have no permission. */

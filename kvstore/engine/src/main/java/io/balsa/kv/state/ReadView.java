@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.TxnRequest;
@@ -10,7 +11,6 @@ import io.balsa.kv.proto.admin.KeyChange;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
-import io.balsa.kv.state.range.RangePage;
 import java.util.List;
 
 /**
@@ -48,7 +48,7 @@ public interface ReadView extends AutoCloseable {
    *
    * @param bytesMax the size limit of the page, which ends with the key that reaches this size
    */
-  RangePage page(RangeRequest request, long keysMax, long bytesMax);
+  List<KeyValue> page(RangeRequest request, long keysMax, long bytesMax);
 
   /** Returns the number of keys in a range. */
   long count(RangeRequest request);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.DeleteRangeResponse;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeRequest;
@@ -18,7 +19,6 @@ import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
 import io.balsa.kv.state.range.KeyCounter;
-import io.balsa.kv.state.range.RangePage;
 import io.balsa.kv.state.range.RangeQuery;
 import io.balsa.kv.state.txn.TxnEvaluator;
 import java.util.List;
@@ -68,7 +68,7 @@ final class SnapshotReadView implements ReadView {
   }
 
   @Override
-  public RangePage page(RangeRequest request, long keysMax, long bytesMax) {
+  public List<KeyValue> page(RangeRequest request, long keysMax, long bytesMax) {
     ensureOpen();
     return RangeQuery.page(request, reader, keysMax, bytesMax);
   }

@@ -29,7 +29,6 @@ import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Clock;
 import java.util.List;
@@ -57,7 +56,6 @@ public final class KvServer implements AutoCloseable {
   private final MemberIdentity self;
   private final ResourceStack resources;
   private final LocalMember member;
-  private final List<InetSocketAddress> clientAddresses;
   private final InProcessChannel inProcess;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile boolean closing;
@@ -134,7 +132,6 @@ public final class KvServer implements AutoCloseable {
     this.member = new LocalMember(config, components, self, directory, tls, resources);
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
-    this.clientAddresses = clientSockets.stream().map(ReservedPort::address).toList();
     List<ServerServiceDefinition> services = member.services();
     HttpEndpoint endpoint =
         new HttpEndpoint(
@@ -165,7 +162,7 @@ public final class KvServer implements AutoCloseable {
         config.name(),
         self.member(),
         Long.toHexString(self.clusterId()),
-        clientAddresses);
+        clientSockets.stream().map(ReservedPort::address).toList());
   }
 
   /**
@@ -287,10 +284,6 @@ public final class KvServer implements AutoCloseable {
    */
   public Channel channel() {
     return inProcess.open().orElseThrow(() -> new IllegalStateException("the member has stopped"));
-  }
-
-  List<InetSocketAddress> clientAddresses() {
-    return clientAddresses;
   }
 
   RaftNode<KvResult> node() {

@@ -234,7 +234,7 @@ public record Membership(
     return all;
   }
 
-  /** Encodes the membership in the oldest format that can represent it, so that older versions can read it. */
+  /** Encodes the membership as it is stored in the log and in snapshots. */
   public Bytes encode() {
     return MembershipCodec.encode(this);
   }

@@ -7,7 +7,6 @@ import java.io.DataInputStream;
 import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -16,16 +15,7 @@ import java.util.TreeSet;
 
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
-  /*
-   * Each version adds fields to the previous one. A membership is written in the oldest format that can represent it,
-   * so that older versions of the library can read it.
-   */
-  private static final int VERSION_MEMBERS = 1;
-  private static final int VERSION_PROMOTABLE = 2;
-  private static final int VERSION_ENDPOINTS = 3;
-  private static final int VERSION_PRIORITIES_AND_WITNESSES = 4;
-  private static final int VERSION_DATA = 5;
-
+  private static final int VERSION = 5;
   private static final int MEMBERS_MAX = 10_000;
 
   private MembershipCodec() {}
@@ -34,78 +24,51 @@ final class MembershipCodec {
     try {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       DataOutputStream out = new DataOutputStream(bytes);
-      int version = versionOf(membership);
-      out.writeByte(version);
+      out.writeByte(VERSION);
       writeNodes(out, membership.voters());
       writeNodes(out, membership.outgoingVoters());
       writeNodes(out, membership.learners());
-      if (version >= VERSION_PROMOTABLE) {
-        writeNodes(out, membership.promotable());
+      writeNodes(out, membership.promotable());
+      out.writeInt(membership.endpoints().size());
+      for (Map.Entry<NodeId, String> endpoint : membership.endpoints().entrySet()) {
+        out.writeUTF(endpoint.getKey().value());
+        out.writeUTF(endpoint.getValue());
       }
-      if (version >= VERSION_ENDPOINTS) {
-        out.writeInt(membership.endpoints().size());
-        for (Map.Entry<NodeId, String> endpoint : membership.endpoints().entrySet()) {
-          out.writeUTF(endpoint.getKey().value());
-          out.writeUTF(endpoint.getValue());
-        }
+      out.writeInt(membership.priorities().size());
+      for (Map.Entry<NodeId, Integer> priority : membership.priorities().entrySet()) {
+        out.writeUTF(priority.getKey().value());
+        out.writeInt(priority.getValue());
       }
-      if (version >= VERSION_PRIORITIES_AND_WITNESSES) {
-        out.writeInt(membership.priorities().size());
-        for (Map.Entry<NodeId, Integer> priority : membership.priorities().entrySet()) {
-          out.writeUTF(priority.getKey().value());
-          out.writeInt(priority.getValue());
-        }
-        writeNodes(out, membership.witnesses());
+      writeNodes(out, membership.witnesses());
+      out.writeInt(membership.data().members().size());
+      for (Map.Entry<NodeId, Bytes> data : membership.data().members().entrySet()) {
+        out.writeUTF(data.getKey().value());
+        writeBytes(out, data.getValue());
       }
-      if (version >= VERSION_DATA) {
-        out.writeInt(membership.data().members().size());
-        for (Map.Entry<NodeId, Bytes> data : membership.data().members().entrySet()) {
-          out.writeUTF(data.getKey().value());
-          writeBytes(out, data.getValue());
-        }
-        writeBytes(out, membership.data().group());
-      }
+      writeBytes(out, membership.data().group());
       return Bytes.wrap(bytes.toByteArray());
     } catch (IOException e) {
       throw new AssertionError("writing to memory can't fail", e);
     }
   }
 
-  private static int versionOf(Membership membership) {
-    if (!membership.data().equals(Membership.Data.NONE)) {
-      return VERSION_DATA;
-    }
-    if (!membership.priorities().isEmpty() || !membership.witnesses().isEmpty()) {
-      return VERSION_PRIORITIES_AND_WITNESSES;
-    }
-    if (!membership.endpoints().isEmpty()) {
-      return VERSION_ENDPOINTS;
-    }
-    return membership.promotable().isEmpty() ? VERSION_MEMBERS : VERSION_PROMOTABLE;
-  }
-
   static Membership decode(Bytes encoded) {
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(encoded.toByteArray()))) {
       int version = in.readByte();
-      if (version < VERSION_MEMBERS || version > VERSION_DATA) {
+      if (version != VERSION) {
         throw new IllegalArgumentException("unknown membership format version " + version);
       }
-      boolean hasRoles = version >= VERSION_PRIORITIES_AND_WITNESSES;
       Membership membership =
           new Membership(
               readNodes(in),
               readNodes(in),
               readNodes(in),
-              version >= VERSION_PROMOTABLE ? readNodes(in) : Collections.emptySortedSet(),
-              version >= VERSION_ENDPOINTS
-                  ? readMap(in, DataInput::readUTF)
-                  : Collections.emptySortedMap(),
-              hasRoles ? readMap(in, DataInput::readInt) : Collections.emptySortedMap(),
-              hasRoles ? readNodes(in) : Collections.emptySortedSet(),
-              version >= VERSION_DATA
-                  ? new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in))
-                  : Membership.Data.NONE);
+              readNodes(in),
+              readMap(in, DataInput::readUTF),
+              readMap(in, DataInput::readInt),
+              readNodes(in),
+              new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)));
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");

@@ -86,11 +86,6 @@ public final class EtcdSnapshot implements SavedState {
   }
 
   /** @throws SnapshotException if the file is truncated or damaged. Most of the content isn't verified yet */
-  public static EtcdSnapshot open(Path path) throws IOException {
-    return open(path, false);
-  }
-
-  /** Like {@link #open(Path)}, but can ignore the hash. The structure of the file is always verified. */
   public static EtcdSnapshot open(Path path, boolean skipsHashCheck) throws IOException {
     try {
       BboltFile file = BboltFile.open(path);

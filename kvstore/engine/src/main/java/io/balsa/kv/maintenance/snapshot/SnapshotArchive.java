@@ -61,11 +61,6 @@ public final class SnapshotArchive implements SavedState {
    * @throws SnapshotException if the file isn't a snapshot, or is damaged or truncated; the message names the file and
    *     the offset
    */
-  public static SnapshotArchive open(Path file) throws IOException {
-    return open(file, false);
-  }
-
-  /** Like {@link #open(Path)}, but can ignore the hash. */
   public static SnapshotArchive open(Path file, boolean skipsHashCheck) throws IOException {
     FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
     try {

@@ -132,7 +132,7 @@ public final class RangeQuery {
    *
    * @throws io.balsa.kv.api.KvException for a future or compacted revision
    */
-  public static RangePage page(
+  public static List<KeyValue> page(
       RangeRequest request, MvccReader reader, long keysMax, long bytesMax) {
     check(request);
     reader.ensureReadable(request.getRevision());
@@ -140,16 +140,13 @@ public final class RangeQuery {
     long bytes = 0;
     try (VersionCursor cursor =
         reader.at(request.getRevision(), request.getKey(), request.getRangeEnd())) {
-      while (cursor.next()) {
-        if (kvs.size() >= keysMax || bytes >= bytesMax) {
-          return new RangePage(kvs, true);
-        }
+      while (kvs.size() < keysMax && bytes < bytesMax && cursor.next()) {
         KeyValue kv = request.getKeysOnly() ? cursor.readKeyOnly() : cursor.read();
         kvs.add(kv);
         bytes += kv.getSerializedSize();
       }
     }
-    return new RangePage(kvs, false);
+    return kvs;
   }
 
   /** Returns whether a scan of the store yields the keys in the requested order, without sorting or filtering. */

@@ -46,7 +46,7 @@ final class EtcdSnapshotTest {
   void importedStateHasEveryRevisionOfEtcd(String version) throws IOException {
     Path file = dir.resolve("snapshot.db");
     Files.write(file, unpack(version));
-    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file)) {
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
       assertThat(snapshot.version()).startsWith("etcd " + version);
       assertThat(snapshot.isFromEtcd()).isTrue();
       int unused =
@@ -143,7 +143,7 @@ final class EtcdSnapshotTest {
         state.snapshot().close();
       }
     }
-    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file)) {
+    try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
       assertThat(snapshot.isFromEtcd()).isFalse();
     }
   }
@@ -160,7 +160,7 @@ final class EtcdSnapshotTest {
       Path state = dir.resolve("state" + round);
       assertThatThrownBy(
               () -> {
-                try (EtcdSnapshot snapshot = EtcdSnapshot.open(file)) {
+                try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
                   int unused =
                       snapshot.createState(
                           state,
@@ -226,13 +226,13 @@ final class EtcdSnapshotTest {
     for (int round = 0; round < 300; round++) {
       int length = random.nextInt(whole.length - HASH_BYTES);
       Files.write(file, Arrays.copyOf(whole, length));
-      assertThatThrownBy(() -> EtcdSnapshot.open(file))
+      assertThatThrownBy(() -> EtcdSnapshot.open(file, false))
           .as("%d bytes", length)
           .isInstanceOf(SnapshotException.class)
           .hasMessageMatching(".*truncated at offset " + length + ".*|.*meta pages.*");
     }
     Files.write(file, Arrays.copyOf(whole, whole.length - 1));
-    assertThatThrownBy(() -> EtcdSnapshot.open(file))
+    assertThatThrownBy(() -> EtcdSnapshot.open(file, false))
         .hasMessageContaining("is truncated or has unexpected bytes at its end: 31 bytes");
   }
 

@@ -31,7 +31,7 @@ final class SnapshotArchiveTest {
   void savedSnapshotCanBeOpenedAndExtracted() throws IOException {
     Path file = dir.resolve("whole.db");
     byte[] bytes = save(file);
-    try (SnapshotArchive archive = SnapshotArchive.open(file)) {
+    try (SnapshotArchive archive = SnapshotArchive.open(file, false)) {
       assertThat(archive.origin())
           .isEqualTo(new SnapshotEncoder.Origin(0xcafe_cafe_cafe_cafeL, -2, "0.1.0"));
       assertThat(archive.bytes()).isEqualTo(bytes.length);
@@ -70,7 +70,7 @@ final class SnapshotArchiveTest {
       damaged[at] ^= (byte) (1 << random.nextInt(8));
       Files.write(file, damaged);
       int offset = at;
-      assertThatThrownBy(() -> SnapshotArchive.open(file))
+      assertThatThrownBy(() -> SnapshotArchive.open(file, false))
           .isInstanceOf(SnapshotException.class)
           .hasMessageContaining(file.toString())
           .message()
@@ -107,14 +107,15 @@ final class SnapshotArchiveTest {
               ? random.nextInt(whole.length)
               : 512 * random.nextInt(whole.length / 512) + 32;
       Files.write(file, Arrays.copyOf(whole, length));
-      assertThatThrownBy(() -> SnapshotArchive.open(file))
+      assertThatThrownBy(() -> SnapshotArchive.open(file, false))
           .as("of %d bytes", length)
           .isInstanceOf(SnapshotException.class)
           .hasMessageContaining(file.toString())
           .hasMessageContaining("at offset ");
     }
     Files.write(file, Arrays.copyOf(whole, whole.length + 512));
-    assertThatThrownBy(() -> SnapshotArchive.open(file)).isInstanceOf(SnapshotException.class);
+    assertThatThrownBy(() -> SnapshotArchive.open(file, false))
+        .isInstanceOf(SnapshotException.class);
   }
 
   @Test

@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
 final class LogDirectory implements AutoCloseable {
   private static final Pattern SEGMENT_NAME = Pattern.compile("([0-9a-f]{16})\\.log");
 
-  /** Format 4 added the commit hint to the hard state. */
   private static final StoreFormatFile.Kind KIND = new StoreFormatFile.Kind("balsa file log", 4);
 
   private final Disk disk;

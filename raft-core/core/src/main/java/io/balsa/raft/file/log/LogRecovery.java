@@ -200,8 +200,7 @@ final class LogRecovery {
           case OURS -> "";
           case BLANK -> "has no header";
           case DAMAGED -> "has a damaged header";
-          case OLDER_VERSION -> "was written by an older version of this program";
-          case NEWER_VERSION -> "was written by a newer version of this program";
+          case OTHER_VERSION -> "was written by another version of this program";
           case MISPLACED -> "belongs to another log, or to a different position in this log";
         };
     if (!problem.isEmpty()) {

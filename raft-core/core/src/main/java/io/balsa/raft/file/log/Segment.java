@@ -28,7 +28,6 @@ import java.util.zip.CRC32C;
 final class Segment {
   static final int HEADER_BYTES = 40;
 
-  /** Version 3 added position tags, and allows old frames of a recycled segment after the last valid frame. */
   static final int VERSION = 3;
 
   /** The page size of the operating system. After a crash, any subset of the pages of a write may be on disk. */
@@ -98,8 +97,7 @@ final class Segment {
     /** All bytes of the header are zero, because it was never written. */
     BLANK,
     DAMAGED,
-    OLDER_VERSION,
-    NEWER_VERSION,
+    OTHER_VERSION,
     /** The segment belongs to another store, or has a different number in this store. */
     MISPLACED
   }
@@ -120,7 +118,7 @@ final class Segment {
       return HeaderVerdict.DAMAGED;
     }
     if (header.getInt(8) != VERSION) {
-      return header.getInt(8) < VERSION ? HeaderVerdict.OLDER_VERSION : HeaderVerdict.NEWER_VERSION;
+      return HeaderVerdict.OTHER_VERSION;
     }
     if (header.getLong(16) != storeId || header.getLong(24) != number) {
       return HeaderVerdict.MISPLACED;
