@@ -92,7 +92,7 @@ public final class BalsaCtl implements Invocation.Source {
   }
 
   /** @param environment the variables that may contain defaults of options */
-  static int execute(
+  public static int execute(
       InputStream in,
       Map<String, String> environment,
       PrintWriter out,

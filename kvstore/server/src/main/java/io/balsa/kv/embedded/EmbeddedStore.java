@@ -2,6 +2,7 @@ package io.balsa.kv.embedded;
 
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.model.UsageException;
+import io.balsa.kv.server.LoopbackPorts;
 import io.balsa.kv.server.MemberComponents;
 import java.net.URI;
 import java.nio.file.Path;

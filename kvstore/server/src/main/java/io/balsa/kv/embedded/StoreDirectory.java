@@ -1,6 +1,7 @@
 package io.balsa.kv.embedded;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.server.LoopbackPorts;
 import io.balsa.kv.state.store.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;

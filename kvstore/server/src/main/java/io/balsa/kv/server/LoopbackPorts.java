@@ -1,4 +1,4 @@
-package io.balsa.kv.embedded;
+package io.balsa.kv.server;
 
 import io.balsa.kv.model.StartupException;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Ports of the loopback interface, which stay reserved while the members that use them restart. Not thread-safe. */
-final class LoopbackPorts implements AutoCloseable {
+public final class LoopbackPorts implements AutoCloseable {
   /*
    * A free port that is only looked up can be taken by another process before the member binds it. Therefore, a socket
    * that neither listens nor connects stays bound to each port. With SO_REUSEPORT, the sockets of the members can use the
@@ -27,7 +27,7 @@ final class LoopbackPorts implements AutoCloseable {
    *
    * @throws StartupException if a port is in use
    */
-  static LoopbackPorts reserve(List<Integer> wanted) {
+  public static LoopbackPorts reserve(List<Integer> wanted) {
     LoopbackPorts reserved = new LoopbackPorts();
     for (int port : wanted) {
       try {
@@ -56,11 +56,11 @@ final class LoopbackPorts implements AutoCloseable {
   }
 
   /** Whether members must listen with SO_REUSEPORT. */
-  boolean isShared() {
+  public boolean isShared() {
     return isShared;
   }
 
-  List<Integer> ports() {
+  public List<Integer> ports() {
     return ports;
   }
 

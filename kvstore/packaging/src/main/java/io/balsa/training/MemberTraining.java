@@ -1,0 +1,137 @@
+package io.balsa.training;
+
+import io.balsa.kv.daemon.BalsaMain;
+import io.balsa.kv.daemon.log.LogFlags;
+import io.balsa.kv.daemon.log.LogSetup;
+import io.balsa.kv.server.KvServer;
+import io.balsa.kv.server.LoopbackPorts;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.netty.util.internal.PlatformDependent;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.rocksdb.util.Environment;
+
+/**
+ * Runs a member without TLS and a cluster with TLS. {@link ClientTraining} calls them from another process, so that neither
+ * archive contains the classes of the other program.
+ */
+final class MemberTraining {
+  private final Path dir;
+  private final LoopbackPorts ports = LoopbackPorts.reserve(Collections.nCopies(7, 0));
+
+  private MemberTraining(Path dir) {
+    this.dir = dir;
+  }
+
+  /** @param args an empty directory for the members, a directory for the native libraries, and the launcher of balsactl */
+  public static void main(String[] args) throws Exception {
+    // Otherwise, the members' threads would keep the process alive.
+    Thread.currentThread()
+        .setUncaughtExceptionHandler(
+            (thread, failure) -> {
+              failure.printStackTrace();
+              Runtime.getRuntime().halt(1);
+            });
+    BalsaMain.main(new String[] {"--version"});
+    LogSetup.use(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())));
+    new MemberTraining(Path.of(args[0])).run(args[2]);
+    copyNativeLibraries(Path.of(args[1]));
+    System.exit(0);
+  }
+
+  private void run(String balsactl) throws Exception {
+    String plain = url("http", 0);
+    Supplier<KvServer> alone =
+        () -> start("alone", plain + "," + url("https", 1), url("http", 2), List.of("--auto-tls"));
+    Path chain = dir.resolve("alone/fixtures/client/cert.pem");
+    Path key = chain.resolveSibling("key.pem");
+    List<String> tls = new ArrayList<>();
+    tls.add("--initial-cluster=a=" + url("https", 5) + ",b=" + url("https", 6));
+    for (String port : List.of("--", "--peer-")) {
+      tls.add(port + "cert-file=" + chain);
+      tls.add(port + "key-file=" + key);
+      tls.add(port + "trusted-ca-file=" + chain);
+      tls.add(port + "client-cert-auth");
+    }
+    try (KvServer first = alone.get();
+        KvServer a = start("a", url("https", 3), url("https", 5), tls);
+        KvServer b = start("b", url("https", 4), url("https", 6), tls)) {
+      CompletableFuture.allOf(first.ready(), a.ready(), b.ready()).get(1, TimeUnit.MINUTES);
+      String secured =
+          "--cacert=%s\n--cert=%s\n--key=%s\n--endpoints=".formatted(chain, chain, key);
+      runClient(
+          balsactl, "--endpoints=" + plain, secured + url("https", 3), secured + url("https", 4));
+    }
+    try (KvServer restarted = alone.get()) {
+      restarted.ready().get(1, TimeUnit.MINUTES);
+      callHttp(plain + "/health", "");
+      callHttp(plain + "/metrics", "");
+      callHttp(plain + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}");
+      callHttp(plain + "/v3/kv/range", "{\"key\":\"YQ==\"}");
+    }
+  }
+
+  private String url(String scheme, int portIndex) {
+    return scheme + "://127.0.0.1:" + ports.ports().get(portIndex);
+  }
+
+  private KvServer start(String name, String clientUrls, String peerUrl, List<String> more) {
+    List<String> flags = new ArrayList<>(more);
+    flags.add("--name=" + name);
+    flags.add("--data-dir=" + dir.resolve(name));
+    flags.add("--listen-client-urls=" + clientUrls);
+    flags.add("--listen-peer-urls=" + peerUrl);
+    flags.add("--initial-advertise-peer-urls=" + peerUrl);
+    flags.add("--socket-reuse-port=" + ports.isShared());
+    flags.add("--election-timeout=2000"); // Prevents timeouts on a busy build machine.
+    return KvServer.start(ServerConfig.of(Flags.parse(flags, new TreeMap<>())));
+  }
+
+  private static void runClient(String... command) throws IOException, InterruptedException {
+    ProcessBuilder client = new ProcessBuilder(command).inheritIO();
+    client.environment().put("BALSA_MAIN", ClientTraining.class.getName());
+    if (client.start().waitFor() != 0) {
+      throw new IOException("the training run of balsactl failed");
+    }
+  }
+
+  /** Sends a GET request, or a POST request if there is a body. */
+  private static void callHttp(String url, String body) throws IOException {
+    var connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
+    if (!body.isEmpty()) {
+      connection.setDoOutput(true);
+      connection.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
+    }
+    connection.getInputStream().readAllBytes();
+    connection.disconnect();
+  }
+
+  /** Copies those libraries that the jars contain for this platform. */
+  private static void copyNativeLibraries(Path to) throws IOException {
+    String arch = PlatformDependent.normalizedArch();
+    for (String name :
+        List.of(
+            Environment.getJniLibraryFileName("rocksdb"),
+            "META-INF/native/" + System.mapLibraryName("netty_transport_native_epoll_" + arch),
+            "META-INF/native/" + System.mapLibraryName("netty_tcnative_linux_" + arch))) {
+      try (InputStream library = ClassLoader.getSystemResourceAsStream(name)) {
+        if (library != null) {
+          Files.copy(library, to.resolve(Path.of(name).getFileName()));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** The training runs of {@code balsa-archive}, in which the JVM records the classes that it loads. Not published. */
+@NullMarked
+package io.balsa.training;
+
+import org.jspecify.annotations.NullMarked;
