@@ -119,17 +119,19 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     CompletableFuture<T> answer = new CompletableFuture<>();
     ResponseMemory memory = ResponseMemory.ofCall(context.memory().responses());
     memory.reply(observer, answer);
-    memory.read(
-        context.reads(),
-        ClientId.ofCaller(),
-        answer,
-        result -> {
-          try (ReadView view = context.state().view()) {
-            T response = read.apply(view, Permissions.of(view.auth(), caller));
-            result.reserve(response.getSerializedSize());
-            return response;
-          }
-        });
+    context
+        .scheduler()
+        .read(
+            ClientId.ofCaller(),
+            memory,
+            answer,
+            result -> {
+              try (ReadView view = context.state().view()) {
+                T response = read.apply(view, Permissions.of(view.auth(), caller));
+                result.reserve(response.getSerializedSize());
+                return response;
+              }
+            });
   }
 
   private ResponseHeader.Builder header(long revision) {

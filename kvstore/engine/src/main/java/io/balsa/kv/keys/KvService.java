@@ -26,8 +26,8 @@ import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.ConnectionLoop;
 import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ResponseMemory;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.StreamPump;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -51,7 +51,7 @@ public final class KvService extends KVGrpc.KVImplBase {
   private final RequestRouter router;
   private final KvStateMachine state;
   private final RequestValidator check;
-  private final ReadPool reads;
+  private final Scheduler reads;
 
   /** Limits the memory of the responses in flight. */
   private final MemoryBudget responses;
@@ -62,7 +62,7 @@ public final class KvService extends KVGrpc.KVImplBase {
     this.router = context.router();
     this.state = context.state();
     this.check = check;
-    this.reads = context.reads();
+    this.reads = context.scheduler();
     this.responses = context.memory().responses();
     this.traffic = context.traffic();
   }
@@ -274,8 +274,8 @@ public final class KvService extends KVGrpc.KVImplBase {
     return afterBarrier(
         serializable,
         response ->
-            memory.read(
-                reads, client, response, result -> evaluate(state.view(), caller, read, result)));
+            reads.read(
+                client, memory, response, result -> evaluate(state.view(), caller, read, result)));
   }
 
   /**
@@ -289,13 +289,17 @@ public final class KvService extends KVGrpc.KVImplBase {
         serializable,
         response -> {
           CompletableFuture<T> inMemory = new CompletableFuture<>();
-          memory.read(loop, inMemory, result -> evaluate(state.memoryView(), caller, read, result));
+          Scheduler.readOn(
+              loop, memory, inMemory, result -> evaluate(state.memoryView(), caller, read, result));
           forward(
               inMemory,
               response,
               () ->
-                  memory.read(
-                      reads, response, result -> evaluate(state.view(), caller, read, result)));
+                  Scheduler.readOn(
+                      reads,
+                      memory,
+                      response,
+                      result -> evaluate(state.view(), caller, read, result)));
         });
   }
 

@@ -8,13 +8,11 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeStreamResponse;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
-import io.balsa.kv.rpc.wire.DeferredMessages;
 import io.balsa.kv.rpc.wire.WireMarshaller;
 import io.balsa.kv.rpc.wire.WireMessage;
 import io.balsa.kv.state.range.EncodedRange;
 import io.grpc.Attributes;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -24,7 +22,6 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +32,7 @@ final class RangeMethods {
   private static final MethodDescriptor<RangeRequest, EncodedRange> RANGE =
       KVGrpc.getRangeMethod().toBuilder(
               KVGrpc.getRangeMethod().getRequestMarshaller(),
-              new WireMarshaller<EncodedRange>(
-                  range -> DeferredMessages.placeholderOr(new RangeMessage(range)), 1 << 10))
+              new WireMarshaller<EncodedRange>(RangeMessage::new, 1 << 10))
           .build();
 
   private static final MethodDescriptor<RangeRequest, EncodedRange> RANGE_STREAM =
@@ -61,9 +57,9 @@ final class RangeMethods {
       Handler<TxnRequest, TxnResponse> txn) {
     List<ServerMethodDefinition<?, ?>> methods =
         List.of(
-            unary(RANGE, range, call -> DeferredMessages.enableFor(call, EncodedRange::parts)),
+            unary(RANGE, range),
             serverStreaming(RANGE_STREAM, rangeStream),
-            unary(KVGrpc.getTxnMethod(), txn, UnaryOperator.identity()));
+            unary(KVGrpc.getTxnMethod(), txn));
     Map<String, ServerMethodDefinition<?, ?>> byName = new LinkedHashMap<>();
     Stream.concat(generated.getMethods().stream(), methods.stream())
         .forEach(method -> byName.put(method.getMethodDescriptor().getFullMethodName(), method));
@@ -77,15 +73,13 @@ final class RangeMethods {
   }
 
   private static <Q, R> ServerMethodDefinition<Q, R> unary(
-      MethodDescriptor<Q, R> method,
-      Handler<Q, R> handler,
-      UnaryOperator<ServerCall<Q, R>> decorator) {
+      MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
     return ServerMethodDefinition.create(
         method,
         (call, headers) ->
             ServerCalls.<Q, R>asyncUnaryCall(
                     (request, observer) -> handler.handle(request, observer, call.getAttributes()))
-                .startCall(decorator.apply(call), headers));
+                .startCall(call, headers));
   }
 
   private static <Q, R> ServerMethodDefinition<Q, R> serverStreaming(

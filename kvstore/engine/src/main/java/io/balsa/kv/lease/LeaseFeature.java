@@ -35,7 +35,7 @@ public final class LeaseFeature implements Feature {
                 () -> context.state().events().currentRevision(),
                 peers,
                 thread,
-                context.reads(),
+                context.scheduler(),
                 context.memory().responses(),
                 limit,
                 context.state()::auth),

@@ -26,8 +26,8 @@ import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ReadPool;
 import io.balsa.kv.rpc.ResponseMemory;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.auth.AuthState;
@@ -58,7 +58,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final LeaseView leases;
   private final LeaseConfig config;
   private final LongSupplier currentRevision;
-  private final ReadPool reads;
+  private final Scheduler reads;
   private final MemoryBudget responses;
   private final LeaseLimit limit;
   private final Supplier<AuthState> auth;
@@ -73,7 +73,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LongSupplier currentRevision,
       PeerCalls peers,
       LeaseThread thread,
-      ReadPool reads,
+      Scheduler reads,
       MemoryBudget responses,
       LeaseLimit limit,
       Supplier<AuthState> auth) {}
@@ -256,7 +256,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /** Runs a query on a read thread, because reading many leases or keys would block gRPC's event loop for too long. */
   private <T> CompletableFuture<T> read(ResponseMemory memory, Function<ResultMemory, T> query) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    memory.read(reads, ClientId.ofCaller(), response, query);
+    reads.read(ClientId.ofCaller(), memory, response, query);
     return response;
   }
 

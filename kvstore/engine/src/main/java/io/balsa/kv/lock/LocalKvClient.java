@@ -13,7 +13,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -37,7 +37,7 @@ public final class LocalKvClient {
       RequestRouter router,
       KvStateMachine state,
       RequestValidator validator,
-      ReadPool reads,
+      Scheduler reads,
       BiFunction<LeaseGrantRequest, @Nullable Caller, CompletableFuture<LeaseGrantResponse>>
           grants) {}
 

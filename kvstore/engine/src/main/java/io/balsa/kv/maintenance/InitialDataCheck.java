@@ -8,10 +8,11 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -48,9 +49,9 @@ public final class InitialDataCheck {
   private InitialDataCheck() {}
 
   /** Answers the checks of the other members. */
-  static void serve(KvStateMachine state, PeerCalls peers) {
+  static void serve(RaftRuntime runtime, KvStateMachine state, PeerCalls peers) {
     // A single thread, because a hash reads all data. Several would delay the reads of clients.
-    ReadPool thread = new ReadPool("kv-peer-hash", 1);
+    Scheduler thread = Scheduler.ofThreads(runtime, "kv-peer-hash", 1);
     peers.serve(
         PeerMethod.DATA_HASH,
         (request, caller) -> {

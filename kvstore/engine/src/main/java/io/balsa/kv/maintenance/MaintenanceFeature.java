@@ -35,7 +35,7 @@ public final class MaintenanceFeature implements Feature {
     this.quota = quota;
     this.comparisonPause = comparisonPause;
     this.checker = new ConsistencyChecker(context, peers, roundTrips);
-    InitialDataCheck.serve(context.state(), peers);
+    InitialDataCheck.serve(context.runtime(), context.state(), peers);
     this.standby = new StandbyService(context.router());
     this.service = new MaintenanceService(context, quota);
   }

@@ -25,7 +25,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.KvStateMachine;
@@ -47,14 +47,15 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final SnapshotStreams snapshots;
 
   /** A single thread, because a hash reads all data. Several at a time would delay the reads of other clients. */
-  private final ReadPool hashes = new ReadPool("kv-hash", 1);
+  private final Scheduler hashes;
 
   public MaintenanceService(MemberContext member, QuotaEnforcer quota) {
     this.member = member;
     this.router = member.router();
     this.state = member.state();
     this.quota = quota;
-    this.snapshots = new SnapshotStreams(state, member.members());
+    this.hashes = Scheduler.ofThreads(member.runtime(), "kv-hash", 1);
+    this.snapshots = new SnapshotStreams(member.runtime(), state, member.members());
     this.downgrades = new DowngradeValidator(router, state);
   }
 
@@ -62,7 +63,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
     CompletableFuture<StatusResponse> answer = new CompletableFuture<>();
     UnaryReply.send(observer, answer);
-    ReadPool.run(answer, this::status);
+    var unused = answer.completeAsync(this::status, Runnable::run);
   }
 
   private StatusResponse status() {

@@ -7,11 +7,12 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.SnapshotRequest.Format;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.request.MemberDirectory;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.rpc.StreamPump;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
+import io.balsa.raft.spi.RaftRuntime;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +28,12 @@ final class SnapshotStreams implements AutoCloseable {
   private final MemberDirectory members;
 
   /** One more thread than snapshots, so that a further request is refused at once. */
-  private final ReadPool threads = new ReadPool("kv-snapshot", OPEN_MAX + 1);
+  private final Scheduler threads;
 
   private final OpenSnapshots snapshots = new OpenSnapshots(OPEN_MAX, System::nanoTime);
 
-  SnapshotStreams(KvStateMachine state, MemberDirectory members) {
+  SnapshotStreams(RaftRuntime runtime, KvStateMachine state, MemberDirectory members) {
+    this.threads = Scheduler.ofThreads(runtime, "kv-snapshot", OPEN_MAX + 1);
     this.members = members;
     this.state = state;
   }

@@ -3,8 +3,7 @@ package io.balsa.kv.request;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.spi.RaftRuntime;
@@ -26,8 +25,7 @@ public record MemberContext(
     MemberDirectory members,
     NodeReplica replica,
     RequestRouter router,
-    ReadPool reads,
-    ListPacer pacer,
+    Scheduler scheduler,
     ClientMemory memory,
     PrefixTraffic traffic,
     Duration electionTimeout) {

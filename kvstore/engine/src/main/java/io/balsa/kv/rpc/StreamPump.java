@@ -1,5 +1,6 @@
 package io.balsa.kv.rpc;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.api.KvException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -12,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams messages from a source to a client, with back-pressure. Reads the source on the {@link ReadPool}, and only
+ * Streams messages from a source to a client, with back-pressure. Reads the source on the {@link Scheduler}, and only
  * while the transport accepts messages. Therefore a slow client never blocks a thread. Long streams alternate between
  * clients, like other long reads.
  */
@@ -33,7 +34,7 @@ public final class StreamPump<T> {
   private static final int MESSAGES_PER_DRAIN = 16;
 
   private final ServerCallStreamObserver<T> call;
-  private final ReadPool reads;
+  private final Scheduler reads;
   private final ClientId client;
   private final Supplier<? extends Source<T>> opener;
   private final MemoryBudget.Reservation memory;
@@ -49,6 +50,7 @@ public final class StreamPump<T> {
   // The following fields are used only by the drain that is running.
   private @Nullable Source<T> source;
   private boolean ended;
+  private int drainedMessages;
 
   /** A source of messages. Used by one thread at a time. */
   public interface Source<T> extends AutoCloseable {
@@ -67,7 +69,7 @@ public final class StreamPump<T> {
 
   private StreamPump(
       ServerCallStreamObserver<T> call,
-      ReadPool reads,
+      Scheduler reads,
       ClientId client,
       Supplier<? extends Source<T>> opener,
       MemoryBudget.Reservation memory,
@@ -83,7 +85,7 @@ public final class StreamPump<T> {
   /** Sends all messages of a source without a memory limit. Only for small messages. */
   public static <T> void send(
       StreamObserver<T> observer,
-      ReadPool reads,
+      Scheduler reads,
       CompletableFuture<?> precondition,
       Supplier<? extends Source<T>> opener) {
     send(
@@ -107,7 +109,7 @@ public final class StreamPump<T> {
    */
   public static <T> void send(
       StreamObserver<T> observer,
-      ReadPool reads,
+      Scheduler reads,
       ClientId client,
       CompletableFuture<?> precondition,
       Supplier<? extends Source<T>> opener,
@@ -144,41 +146,33 @@ public final class StreamPump<T> {
   private void schedule() {
     try {
       if (isLong) {
-        reads.longReads().add(client, new Drain());
+        // Also for a cancelled call, whose source the drain must close.
+        reads.executeLong(client, this::drain);
       } else {
-        reads.execute(new Drain());
+        reads.execute(this::drain);
       }
     } catch (KvException rejected) {
       fail(rejected);
     }
   }
 
-  private final class Drain implements LongReads.Read {
-    @Override
-    public void run() {
-      drain();
-    }
-
-    /** Never, because a drain must close the source of a cancelled call. */
-    @Override
-    public boolean isCancelled() {
-      return false;
-    }
-  }
-
-  /** Sends messages until the client isn't ready or the limit is reached. */
-  private void drain() {
+  /** Sends messages until the client isn't ready or the limit is reached. Returns their estimated size. */
+  @CanIgnoreReturnValue
+  private long drain() {
+    drainedMessages = 0;
     int seen = signals.get();
     boolean isClientReady;
     try {
       isClientReady = sendWhileReady();
     } catch (IOException | RuntimeException | Error e) {
       fail(e);
-      return;
+      return 0;
     }
+    long bytes = drainedMessages * messageBytes;
     if (!ended && (isClientReady || signals.addAndGet(-seen) != 0)) {
       schedule();
     }
+    return bytes;
   }
 
   /** Sends messages while the client is ready. Returns false if it isn't ready, and true if another drain must follow. */
@@ -205,6 +199,7 @@ public final class StreamPump<T> {
         return false;
       }
       call.onNext(message);
+      drainedMessages++;
     }
     return true;
   }

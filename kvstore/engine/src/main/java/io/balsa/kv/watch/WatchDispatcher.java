@@ -426,13 +426,9 @@ final class WatchDispatcher {
 
   private void deliverPending(long firstRevision) {
     ResponseHeader header = headers.apply(position);
-    SharedResponse shared = new SharedResponse(header, List.of());
     for (Watcher watcher : recipients) {
       if (watcher.stream.hasRoomForLive()) {
-        if (!shared.hasEvents(watcher.pending)) {
-          shared = new SharedResponse(header, watcher.pending);
-        }
-        deliver(watcher, shared);
+        deliver(watcher, header, watcher.pending);
         watcher.pending.clear();
       } else {
         watcher.pending.clear();
@@ -446,19 +442,23 @@ final class WatchDispatcher {
     recipients.clear();
   }
 
-  /** Enqueues a response for a watcher. Returns the size of the response in bytes. */
-  private long deliver(Watcher watcher, SharedResponse shared) {
+  /** Sends events to a watcher. Returns the size of the response in bytes. */
+  private long deliver(Watcher watcher, ResponseHeader header, List<Event> events) {
     watcher.hasSentEvents = true;
-    WatchNotification whole = shared.forWatcher(watcher);
-    if (!watcher.fragment || whole.size() < config.fragmentBytes()) {
-      watcher.stream.enqueue(whole);
+    WatchResponse whole =
+        WatchResponse.newBuilder()
+            .setHeader(header)
+            .setWatchId(watcher.id)
+            .addAllEvents(events)
+            .build();
+    if (!watcher.fragment || whole.getSerializedSize() < config.fragmentBytes()) {
+      watcher.stream.send(whole);
     } else {
-      for (WatchResponse fragment :
-          ResponseFragmenter.split(whole.response(), config.fragmentBytes())) {
-        watcher.stream.enqueue(WatchNotification.of(fragment));
+      for (WatchResponse fragment : ResponseFragmenter.split(whole, config.fragmentBytes())) {
+        watcher.stream.send(fragment);
       }
     }
-    return whole.size();
+    return whole.getSerializedSize();
   }
 
   // ---- history ----
@@ -517,7 +517,6 @@ final class WatchDispatcher {
             .map(SharedEvent::new)
             .toList();
     ResponseHeader header = headers.apply(history.nextRevision() - 1);
-    SharedResponse shared = new SharedResponse(header, List.of());
     skipToCurrentRevision();
     WatchStream stream = first.stream;
     long bytes = 0;
@@ -525,11 +524,8 @@ final class WatchDispatcher {
     do {
       stream.unsynced.remove();
       List<Event> accepted = SharedEvent.select(watcher, events);
-      if (!shared.hasEvents(accepted)) {
-        shared = new SharedResponse(header, accepted);
-      }
       if (!accepted.isEmpty()) {
-        bytes += deliver(watcher, shared);
+        bytes += deliver(watcher, header, accepted);
       }
       watcher.nextRevision = history.nextRevision();
       if (watcher.nextRevision > position) {

@@ -6,17 +6,9 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.rpc.GrpcErrors;
-import io.balsa.kv.rpc.wire.BundleOpener;
-import io.balsa.kv.rpc.wire.MessageBundle;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 
 /**
  * The Watch service of the etcd v3 API.
@@ -25,12 +17,7 @@ import java.util.List;
  * requests and readiness events to the hub. The hub reads one request of a stream at a time, which limits the number of
  * responses that the server must buffer for a client.
  */
-public final class WatchService {
-  private static final MethodDescriptor<WatchRequest, MessageBundle> WATCH =
-      WatchGrpc.getWatchMethod().toBuilder(
-              WatchGrpc.getWatchMethod().getRequestMarshaller(), MessageBundle.MARSHALLER)
-          .build();
-
+public final class WatchService extends WatchGrpc.WatchImplBase {
   private final WatchHub hub;
   private final WatchAuthorizer authorizer;
 
@@ -40,27 +27,14 @@ public final class WatchService {
   }
 
   public ServerServiceDefinition definition() {
-    ServiceDescriptor described = WatchGrpc.getServiceDescriptor();
-    ServiceDescriptor descriptor =
-        ServiceDescriptor.newBuilder(described.getName())
-            .setSchemaDescriptor(described.getSchemaDescriptor())
-            .addMethod(WATCH)
-            .build();
-    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::startCall).build();
+    return bindService();
   }
 
-  private ServerCall.Listener<WatchRequest> startCall(
-      ServerCall<WatchRequest, MessageBundle> call, Metadata metadata) {
-    boolean bundles = BundleOpener.isInstalled(call);
-    return ServerCalls.<WatchRequest, MessageBundle>asyncBidiStreamingCall(
-            responses -> watch((ServerCallStreamObserver<MessageBundle>) responses, bundles))
-        .startCall(call, metadata);
-  }
-
-  private StreamObserver<WatchRequest> watch(
-      ServerCallStreamObserver<MessageBundle> call, boolean bundles) {
+  @Override
+  public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
+    var call = (ServerCallStreamObserver<WatchResponse>) responses;
     call.disableAutoRequest();
-    WatchStream stream = hub.newStream(new CallSink(call, bundles));
+    WatchStream stream = hub.newStream(new CallSink(call));
     call.setOnReadyHandler(stream::onReady);
     call.setOnCancelHandler(stream::onCancel);
     // The stream is opened last, because the hub may write to the call immediately. A write to a
@@ -106,8 +80,7 @@ public final class WatchService {
   }
 
   /** Writes responses to the call. Runs on the hub's thread. */
-  private record CallSink(ServerCallStreamObserver<MessageBundle> call, boolean bundles)
-      implements WatchSink {
+  private record CallSink(ServerCallStreamObserver<WatchResponse> call) implements WatchSink {
     @Override
     public boolean isReady() {
       return call.isReady();
@@ -115,16 +88,7 @@ public final class WatchService {
 
     @Override
     public void send(WatchResponse response) {
-      sendAll(List.of(WatchNotification.of(response)));
-    }
-
-    @Override
-    public void sendAll(List<WatchNotification> notifications) {
-      if (bundles) {
-        call.onNext(MessageBundle.of(notifications));
-      } else {
-        notifications.forEach(notification -> call.onNext(MessageBundle.of(List.of(notification))));
-      }
+      call.onNext(response);
     }
 
     @Override

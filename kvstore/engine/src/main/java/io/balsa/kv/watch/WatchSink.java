@@ -2,7 +2,6 @@ package io.balsa.kv.watch;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.WatchResponse;
-import java.util.List;
 
 /**
  * The receiver of a stream's responses: a gRPC call or a listener in this process. Only the hub's thread calls a sink.
@@ -17,11 +16,6 @@ public interface WatchSink {
   boolean isReady();
 
   void send(WatchResponse response);
-
-  /** Sends several small responses, without checking {@link #isReady} between them. */
-  default void sendAll(List<WatchNotification> notifications) {
-    notifications.forEach(notification -> send(notification.response()));
-  }
 
   /** Called when the stream can accept one more request. */
   void pullRequest();

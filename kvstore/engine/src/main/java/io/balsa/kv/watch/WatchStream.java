@@ -4,10 +4,8 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -29,13 +27,13 @@ import org.slf4j.LoggerFactory;
 public final class WatchStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
 
-  /** Buffered responses are sent when they reach this size. Equals gRPC's default threshold for {@code isReady}. */
-  private static final long BUNDLE_BYTES = 32 << 10;
+  /** Below this size, the buffer is almost empty. Equals gRPC's default threshold for {@code isReady}. */
+  private static final long LOW_WATER_BYTES = 32 << 10;
 
   private final WatchHub hub;
   private final WatchSink sink;
   private final long bufferBytesMax;
-  private final long bundleBytes;
+  private final long lowWaterBytes;
   private final WatchMemory memory;
   private final AtomicBoolean readyPending = new AtomicBoolean();
 
@@ -52,7 +50,7 @@ public final class WatchStream {
   /** The revision that all watchers must reach before the requested progress response is sent. */
   long progressRevision;
 
-  private final Deque<WatchNotification> outbox = new ArrayDeque<>();
+  private final Deque<WatchResponse> outbox = new ArrayDeque<>();
   private long outboxBytes;
 
   /** The size of the responses that gRPC buffers because the client hasn't read them. */
@@ -67,7 +65,7 @@ public final class WatchStream {
     this.hub = hub;
     this.sink = sink;
     this.bufferBytesMax = bufferBytesMax;
-    this.bundleBytes = Math.min(BUNDLE_BYTES, bufferBytesMax);
+    this.lowWaterBytes = Math.min(LOW_WATER_BYTES, bufferBytesMax);
   }
 
   /** Opens the stream. The hub then requests the client's first message with {@link WatchSink#pullRequest}. */
@@ -139,28 +137,21 @@ public final class WatchStream {
 
   /** Sends a response, or buffers it until the sink is ready. */
   void send(WatchResponse response) {
-    enqueue(WatchNotification.of(response));
-    flush();
-  }
-
-  /** Buffers a response for the next {@link #flush}, so that several responses are sent together. */
-  void enqueue(WatchNotification response) {
     if (isClosed) {
       return;
     }
     outbox.add(response);
-    outboxBytes += response.size();
-    if (outboxBytes >= bundleBytes) {
-      flush();
-    }
+    outboxBytes += response.getSerializedSize();
+    flush();
   }
 
   /** Sends buffered responses while the sink is ready. */
   void flush() {
     while (!isClosed && !outbox.isEmpty() && sink.isReady()) {
-      long before = outboxBytes;
-      sink.sendAll(nextBundle());
-      unreadBytes = before - outboxBytes;
+      WatchResponse response = outbox.remove();
+      unreadBytes = response.getSerializedSize();
+      outboxBytes -= unreadBytes;
+      sink.send(response);
     }
     if (!isClosed) {
       unreadBytes = unreadBytes > 0 && sink.isReady() ? 0 : unreadBytes;
@@ -170,18 +161,6 @@ public final class WatchStream {
       pullPending = false;
       sink.pullRequest();
     }
-  }
-
-  private List<WatchNotification> nextBundle() {
-    List<WatchNotification> bundle = new ArrayList<>(outbox.size());
-    long bytes = 0;
-    while (!outbox.isEmpty() && bytes < bundleBytes) {
-      WatchNotification response = outbox.remove();
-      bytes += response.size();
-      bundle.add(response);
-    }
-    outboxBytes -= bytes;
-    return bundle;
   }
 
   /** Requests the client's next message when the buffer has room for a response. */
@@ -207,7 +186,7 @@ public final class WatchStream {
 
   /** Returns whether the buffer is almost empty. History is read for the stream only in this state. */
   boolean hasRoomForHistory() {
-    return !isClosed && outboxBytes < bundleBytes;
+    return !isClosed && outboxBytes < lowWaterBytes;
   }
 
   /** Reserves memory for a history response. If it returns false, the stream is scheduled again later. */

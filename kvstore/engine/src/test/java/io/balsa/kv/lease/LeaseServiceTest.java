@@ -23,7 +23,7 @@ import io.balsa.kv.request.LoopbackNetwork;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -31,6 +31,7 @@ import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -75,7 +76,8 @@ class LeaseServiceTest {
       KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
   private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
   private final LeaseThread thread = new LeaseThread();
-  private final ReadPool reads = new ReadPool("test", 2);
+  private final ThreadRuntime runtime = new ThreadRuntime();
+  private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory);
   private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
@@ -155,6 +157,7 @@ class LeaseServiceTest {
     leader.close();
     follower.close();
     state.close();
+    runtime.close();
   }
 
   private static LeaseGrantRequest grant(long id, long ttl) {

@@ -20,7 +20,7 @@ import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -28,6 +28,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
@@ -58,7 +59,9 @@ final class LockQueueCallTest {
   private final RequestRouter slowRouter = routerOf(slowReplica);
 
   /** A single thread, so that reads run in order; see {@link #awaitReads}. */
-  private final ReadPool reads = new ReadPool("test", 1);
+  private final ThreadRuntime runtime = new ThreadRuntime();
+
+  private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 1);
 
   private final WatchHub hub =
       new WatchHub(
@@ -96,6 +99,7 @@ final class LockQueueCallTest {
     slowRouter.close();
     reads.close();
     state.close();
+    runtime.close();
   }
 
   @Test

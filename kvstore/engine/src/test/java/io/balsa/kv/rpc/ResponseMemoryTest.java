@@ -20,17 +20,17 @@ final class ResponseMemoryTest {
   /** Reads a response in parts of 1 MiB. */
   private CompletableFuture<String> read(int parts) {
     CompletableFuture<String> answer = new CompletableFuture<>();
-    ResponseMemory.ofCall(budget)
-        .read(
-            Runnable::run,
-            answer,
-            memory -> {
-              for (int i = 0; i < parts; i++) {
-                memory.reserve(MIB);
-                completedParts.add(i);
-              }
-              return "done";
-            });
+    Scheduler.readOn(
+        Runnable::run,
+        new ResponseMemory(budget, 1),
+        answer,
+        memory -> {
+          for (int i = 0; i < parts; i++) {
+            memory.reserve(MIB);
+            completedParts.add(i);
+          }
+          return "done";
+        });
     return answer;
   }
 
@@ -53,17 +53,17 @@ final class ResponseMemoryTest {
   void largeResponseIsReservedInSteps() {
     Set<Long> reserved = new HashSet<>();
     CompletableFuture<String> answer = new CompletableFuture<>();
-    ResponseMemory.ofCall(budget)
-        .read(
-            Runnable::run,
-            answer,
-            memory -> {
-              for (int i = 0; i < 4 * MIB; i += 1000) {
-                memory.reserve(1000);
-                reserved.add(budget.used());
-              }
-              return "done";
-            });
+    Scheduler.readOn(
+        Runnable::run,
+        new ResponseMemory(budget, 1),
+        answer,
+        memory -> {
+          for (int i = 0; i < 4 * MIB; i += 1000) {
+            memory.reserve(1000);
+            reserved.add(budget.used());
+          }
+          return "done";
+        });
     assertThat(answer).isCompletedWithValue("done");
     assertThat(reserved).hasSizeLessThan(30);
     assertThat(budget.used()).as("without the memory that wasn't needed").isEqualTo(4_195_000);
@@ -73,18 +73,18 @@ final class ResponseMemoryTest {
   void closedReservationEndsTheWaitForMemory() {
     MemoryBudget.Reservation other = budget.open();
     assertThat(other.tryExtend(12 * MIB)).isTrue();
-    MemoryBudget.Reservation stream = budget.open();
+    ResponseMemory stream = new ResponseMemory(budget, 1);
     CompletableFuture<String> answer = new CompletableFuture<>();
-    ResponseMemory.ofStream(budget, stream)
-        .read(
-            Runnable::run,
-            answer,
-            memory -> {
-              memory.reserve(MIB);
-              return "done";
-            });
+    Scheduler.readOn(
+        Runnable::run,
+        stream,
+        answer,
+        memory -> {
+          memory.reserve(MIB);
+          return "done";
+        });
     assertThat(budget.waiting()).isEqualTo(1);
-    stream.close();
+    stream.release();
     other.close();
     assertThat(answer).as("the client has cancelled the call").isNotDone();
     assertThat(budget.used()).isZero();

@@ -3,6 +3,7 @@ package io.balsa.kv.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -18,12 +19,14 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
 final class StreamPumpTest {
-  private final ReadPool reads = new ReadPool("test", 2);
+  private final ThreadRuntime runtime = new ThreadRuntime();
+  private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final Call call = new Call();
 
   @AfterEach
   void close() {
     reads.close();
+    runtime.close();
   }
 
   @Test
@@ -76,7 +79,7 @@ final class StreamPumpTest {
           }
         };
     call.ready = true;
-    try (ReadPool pool = new ReadPool("test", 1)) {
+    try (Scheduler pool = Scheduler.ofThreads(runtime, "test", 1)) {
       StreamPump.send(call, pool, CompletableFuture.completedFuture(1), () -> numbers);
       assertThat(call.sent.take()).isEqualTo(0);
       assertThat(call.sent.take()).isEqualTo(1);
@@ -164,7 +167,7 @@ final class StreamPumpTest {
   }
 
   @Test
-  void closedReadPoolEndsTheCall() throws Exception {
+  void closedSchedulerEndsTheCall() throws Exception {
     Numbers numbers = new Numbers(10);
     call.readyFor = 1;
     StreamPump.send(call, reads, CompletableFuture.completedFuture(1), () -> numbers);

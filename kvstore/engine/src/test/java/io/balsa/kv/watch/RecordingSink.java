@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 /** A sink that accepts a limited number of responses and records them. Not thread-safe. */
 final class RecordingSink implements WatchSink {
   final List<WatchResponse> responses = new ArrayList<>();
-  final List<WatchNotification> notifications = new ArrayList<>();
   @Nullable KvError failure;
   int pullCount;
   private long credit = Long.MAX_VALUE;
@@ -30,12 +29,6 @@ final class RecordingSink implements WatchSink {
       credit--;
     }
     responses.add(response);
-  }
-
-  @Override
-  public void sendAll(List<WatchNotification> bundle) {
-    notifications.addAll(bundle);
-    WatchSink.super.sendAll(bundle);
   }
 
   @Override

@@ -456,21 +456,6 @@ class WatchHubTest {
   }
 
   @Test
-  void sharedResponseIsEncodedOnce() {
-    for (int i = 0; i < 30; i++) {
-      create("a", request -> request);
-    }
-    sink.notifications.clear();
-    write(history.put("a", "1"));
-    assertThat(sink.notifications).hasSize(30);
-    assertThat(
-            sink.notifications.stream()
-                .map(notification -> ((SharedResponse.Addressed) notification).shared())
-                .distinct())
-        .hasSize(1);
-  }
-
-  @Test
   void compactionCancelsWatcherThatLagsBehindIt() {
     create("a", request -> request);
     sink.setCredit(0);

@@ -5,7 +5,6 @@ import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.http.latency.SlowRequestLog;
 import io.balsa.kv.http.metrics.ClientTraffic;
 import io.balsa.kv.http.metrics.ClientVersions;
-import io.balsa.kv.rpc.wire.MessageBundle;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -213,7 +212,7 @@ public final class CallMetrics implements ServerInterceptor {
 
     @Override
     public void sendMessage(R message) {
-      counters.sent.add(message instanceof MessageBundle bundle ? bundle.count() : 1);
+      counters.sent.increment();
       traffic.onSent(message);
       if (isUnary) {
         response = message;

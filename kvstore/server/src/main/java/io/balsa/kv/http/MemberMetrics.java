@@ -14,9 +14,8 @@ import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.CacheSizes;
 import io.balsa.kv.state.KvStateMachine;
@@ -161,7 +160,7 @@ public final class MemberMetrics {
         "Batches of commands that took longer than --warning-apply-duration.",
         slowApplies::count);
     addClientLimits(member.memory());
-    addLongReads(member.reads(), member.pacer());
+    addLongReads(member.scheduler());
     if (member.traffic().isEnabled()) {
       PrefixMetrics.add(member.traffic(), registry);
     }
@@ -314,27 +313,27 @@ public final class MemberMetrics {
         .register(registry);
   }
 
-  private void addLongReads(ReadPool reads, ListPacer pacer) {
+  private void addLongReads(Scheduler scheduler) {
     gauge(
         "balsa_long_reads_running",
         "Reads of many keys or large responses that are running.",
-        reads::longReadsRunning);
+        () -> scheduler.load().running());
     gauge(
         "balsa_long_reads_waiting",
         "Reads of many keys or large responses that wait for a free thread.",
-        reads::longReadsWaiting);
+        () -> scheduler.load().waiting());
     counter(
         "balsa_long_reads_wait_seconds_total",
         "Time that long reads have waited for a free thread.",
-        () -> reads.longReadsWaitTime().toNanos() / 1e9);
+        () -> scheduler.load().readWait().toNanos() / 1e9);
     counter(
         "balsa_long_reads_paced_seconds_total",
         "Time that long responses were held back to protect the latency of writes.",
-        () -> pacer.delay().toNanos() / 1e9);
+        () -> scheduler.load().sendWait().toNanos() / 1e9);
     gauge(
         "balsa_long_reads_paced_bytes_per_second",
         "The bandwidth that long responses share while they are held back.",
-        pacer::bytesPerSecond);
+        () -> scheduler.load().bytesPerSecond());
   }
 
   private void ofBudgets(

@@ -190,7 +190,7 @@ public final class KvServer implements AutoCloseable {
             config.memory(),
             config.descriptors().clientConnections(),
             member.memory(),
-            member.pacer(),
+            member.scheduler(),
             config.clientPort().messageBytesMax());
     log.info(
         "memory plan: {}; up to {} client connections and {} calls, with a limit of {} open files",

@@ -33,8 +33,7 @@ import io.balsa.kv.request.RequireLeaderInterceptor;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.HeaderMemory;
 import io.balsa.kv.rpc.LearnerInterceptor;
-import io.balsa.kv.rpc.ListPacer;
-import io.balsa.kv.rpc.ReadPool;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -129,7 +128,7 @@ final class LocalMember {
     this.requireLeader = requireLeader(replica);
     PrefixTraffic traffic = new PrefixTraffic(config.metrics().prefixes());
     QuotaEnforcer quota = quota(state, router, directory, traffic);
-    ReadPool reads = readPool(resources);
+    Scheduler reads = openScheduler(resources);
     this.prefixQuotas = prefixQuotas(state, reads, resources);
     // The store's quota comes last, because it counts each command that it admits.
     RequestRouter admitting = router.withAdmission(prefixQuotas.and(quota::refusal));
@@ -214,13 +213,18 @@ final class LocalMember {
         traffic);
   }
 
-  private static ReadPool readPool(ResourceStack resources) {
-    ReadPool reads = ReadPool.ofProcessors(Runtime.getRuntime().availableProcessors());
+  private Scheduler openScheduler(ResourceStack resources) {
+    Scheduler reads =
+        Scheduler.ofMember(
+            runtime,
+            Runtime.getRuntime().availableProcessors(),
+            config.quotas().listBytesPerSecondMin());
     resources.add("the read threads", reads::close);
     return reads;
   }
 
-  private PrefixQuotas prefixQuotas(KvStateMachine state, ReadPool reads, ResourceStack resources) {
+  private PrefixQuotas prefixQuotas(
+      KvStateMachine state, Scheduler reads, ResourceStack resources) {
     PrefixQuotas quotas = new PrefixQuotas(config.quotas(), state, reads, memory.rejections());
     resources.add("the quotas of prefixes", quotas::close);
     return quotas;
@@ -289,14 +293,13 @@ final class LocalMember {
       NodeReplica replica,
       RequestRouter router,
       PrefixTraffic traffic,
-      ReadPool reads) {
+      Scheduler reads) {
     replica.addListener(router::onStatus);
     state.limitResponses(memory.responses()::spare);
     if (traffic.isEnabled()) {
       state.addListener(traffic);
     }
-    ListPacer pacer = new ListPacer(config.quotas().listBytesPerSecondMin(), System::nanoTime);
-    router.proposals().onLatency(pacer::onWrite);
+    router.proposals().onLatency(reads::onWrite);
     return new MemberContext(
         self.member(),
         self.clusterId(),
@@ -306,7 +309,6 @@ final class LocalMember {
         replica,
         router,
         reads,
-        pacer,
         memory,
         traffic,
         config.raft().electionTimeout());
@@ -404,8 +406,8 @@ final class LocalMember {
     return metrics;
   }
 
-  ListPacer pacer() {
-    return context.pacer();
+  Scheduler scheduler() {
+    return context.scheduler();
   }
 
   ClientMemory memory() {

@@ -8,7 +8,6 @@ import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.server.port.PrefaceDetector;
-import io.grpc.Attributes;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -39,7 +38,6 @@ final class IdleConnectionTest {
         .addLast(
             new PrefaceDetector(
                 grpc,
-                pipeline -> Attributes.EMPTY,
                 pipeline -> HttpConnection.addTo(pipeline, routes, 0, MemoryBudget.UNLIMITED)));
     return channel;
   }

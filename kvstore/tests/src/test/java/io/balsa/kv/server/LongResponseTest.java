@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Range responses of several megabytes, which bypass gRPC's buffers. */
+/** Range responses of several megabytes, which are sent in pieces. */
 final class LongResponseTest {
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(MemberClient.ZERO).setRangeEnd(MemberClient.ZERO).build();

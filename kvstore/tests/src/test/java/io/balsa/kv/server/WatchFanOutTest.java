@@ -16,8 +16,7 @@ import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
-import io.balsa.kv.rpc.wire.MessageBundle;
+import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ClientPort;
 import io.balsa.kv.server.port.ReservedPort;
@@ -29,13 +28,8 @@ import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchService;
 import io.balsa.raft.model.EntryId;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
@@ -47,13 +41,12 @@ import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Many watchers on one stream: the server bundles their responses, and the client receives them individually. */
+/** Many watchers on one stream of the client port. */
 @Timeout(60)
 final class WatchFanOutTest {
   private static final int WATCHERS = 150;
@@ -69,7 +62,6 @@ final class WatchFanOutTest {
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           System::nanoTime);
-  private final SendCount sends = new SendCount();
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private ClientPort port;
   private ManagedChannel channel;
@@ -87,13 +79,13 @@ final class WatchFanOutTest {
         ClientPort.serve(
             List.of(socket),
             SETTINGS,
-            List.of(ServerInterceptors.intercept(service.definition(), sends)),
+            List.of(service.definition()),
             new HttpRoutes(),
             ClientLimits.of(
                 MemoryPlan.DEFAULT,
                 1000,
                 ClientMemory.UNLIMITED,
-                new ListPacer(1 << 20, System::nanoTime),
+                Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
                 SETTINGS.messageBytesMax()));
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();
     requests = WatchGrpc.newStub(channel).watch(new Queueing());
@@ -108,11 +100,9 @@ final class WatchFanOutTest {
   }
 
   @Test
-  void watchersReceiveAllEventsInOrderDespiteBundling() throws Exception {
+  void watchersReceiveAllEventsInOrder() throws Exception {
     watch(WATCHERS);
-    int before = sends.calls.get();
     int puts = 40;
-    // The value sizes range from 0 to more than the size of a bundle.
     for (int i = 0; i < puts; i++) {
       put("x".repeat(i * 100));
     }
@@ -131,7 +121,6 @@ final class WatchFanOutTest {
       }
     }
     assertThat(last).hasSize(WATCHERS);
-    assertThat(sends.calls.get() - before).isLessThan(WATCHERS * puts / 4);
     requests.onNext(
         WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
@@ -165,26 +154,6 @@ final class WatchFanOutTest {
     WatchResponse response = responses.poll(20, TimeUnit.SECONDS);
     assertThat(response).as("next response").isNotNull();
     return response;
-  }
-
-  /** Counts the bundles that the service sends. */
-  private static final class SendCount implements ServerInterceptor {
-    final AtomicInteger calls = new AtomicInteger();
-
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      return next.startCall(
-          new SimpleForwardingServerCall<>(call) {
-            @Override
-            public void sendMessage(R message) {
-              assertThat(message).isInstanceOf(MessageBundle.class);
-              calls.incrementAndGet();
-              super.sendMessage(message);
-            }
-          },
-          headers);
-    }
   }
 
   private final class Queueing implements StreamObserver<WatchResponse> {

@@ -1,4 +1,4 @@
-/** Responses that encode themselves, and several responses of a stream in one message. Depends on gRPC. */
+/** Responses that encode themselves. Depends on gRPC. */
 @NullMarked
 package io.balsa.kv.rpc.wire;
 

@@ -3,7 +3,6 @@ package io.balsa.kv.server.config;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
-import io.balsa.kv.rpc.ListPacer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToLongFunction;
@@ -21,6 +20,9 @@ final class QuotaFlags {
       Pattern.compile("([1-9][0-9]{0,17})|([1-9][0-9]{0,8})([KMG])iB");
 
   private static final long LIST_BYTES_MIN = 1 << 20;
+
+  /** Sending this much per second takes a few percent of a processor's time. */
+  private static final long LIST_BYTES_PER_PROCESSOR = 32 << 20;
 
   private QuotaFlags() {}
 
@@ -42,7 +44,7 @@ final class QuotaFlags {
   private static long listBandwidth(Flags flags) {
     String text = flags.get(LISTS);
     if (text.isEmpty()) {
-      return ListPacer.defaultBytesPerSecondMin();
+      return Runtime.getRuntime().availableProcessors() * LIST_BYTES_PER_PROCESSOR;
     }
     if (text.equals("unlimited")) {
       return QuotaSettings.UNLIMITED;

@@ -1,6 +1,5 @@
 package io.balsa.kv.server.port;
 
-import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.IncompleteHeaders;
 import io.netty.buffer.ByteBuf;
@@ -15,16 +14,14 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the {@link ClientLimits} to the calls of a gRPC connection: refuses calls above the limit, delays large
- * requests, paces long responses, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC.
+ * requests, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC.
  * Runs on the connection's event loop.
  */
 final class CallGuard extends Http2FrameListenerDecorator {
-  private static final AsciiString KV_SERVICE = AsciiString.of("/" + KVGrpc.SERVICE_NAME + "/");
 
   private final Http2ConnectionHandler handler;
   private final Http2Connection connection;
@@ -32,7 +29,6 @@ final class CallGuard extends Http2FrameListenerDecorator {
   private final OpenCalls calls;
   private final RequestGate requests;
   private final ResponseMonitor responses;
-  private final PacedFlowController pacing;
 
   /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
   private final IncompleteHeaders incomplete;
@@ -54,8 +50,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.calls = calls;
     this.incomplete = new IncompleteHeaders(limits.memory().requests());
     this.requests = new RequestGate(this, handler, grpc, limits);
-    this.pacing = PacedFlowController.install(handler, limits.pacer());
-    this.responses = new ResponseMonitor(this, handler, pacing, limits.memory().responses());
+    this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
   }
 
   static void install(Http2ConnectionHandler handler, ClientLimits limits, OpenCalls calls) {
@@ -97,7 +92,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (admit(ctx, streamId, headers)) {
+    if (admit(ctx, streamId)) {
       listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
     }
   }
@@ -113,14 +108,14 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (admit(ctx, streamId, headers)) {
+    if (admit(ctx, streamId)) {
       listener.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
   }
 
   /** Returns false if the call is refused. */
-  private boolean admit(ChannelHandlerContext ctx, int streamId, Http2Headers headers) {
+  private boolean admit(ChannelHandlerContext ctx, int streamId) {
     incomplete.onDecoded();
     if (context == null) {
       context = ctx;
@@ -135,15 +130,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       cancel(ctx, stream, Reason.TOO_MANY_CALLS);
       return false;
     }
-    if (!isKvCall(headers)) {
-      pacing.exempt(stream); // Watches and backups aren't lists.
-    }
     return true;
-  }
-
-  private static boolean isKvCall(Http2Headers headers) {
-    CharSequence path = headers.path();
-    return path != null && AsciiString.of(path).startsWith(KV_SERVICE);
   }
 
   @Override

@@ -3,7 +3,7 @@ package io.balsa.kv.server.port;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
+import io.balsa.kv.rpc.Scheduler;
 import java.time.Duration;
 
 /**
@@ -17,7 +17,7 @@ import java.time.Duration;
  */
 public record ClientLimits(
     ClientMemory memory,
-    ListPacer pacer,
+    Scheduler scheduler,
     int messageBytesMax,
     ConnectionLimit connections,
     ConnectionLimit monitoringConnections,
@@ -41,13 +41,17 @@ public record ClientLimits(
 
   /** @param descriptors the number of file descriptors for the connections to all ports, and for their threads */
   public static ClientLimits of(
-      MemoryPlan plan, int descriptors, ClientMemory memory, ListPacer pacer, int messageBytesMax) {
+      MemoryPlan plan,
+      int descriptors,
+      ClientMemory memory,
+      Scheduler scheduler,
+      int messageBytesMax) {
     int sockets = descriptors - ClientPort.WORKERS * EVENT_LOOP_DESCRIPTORS;
     int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, sockets);
     int monitoring = connections / MONITORING_FRACTION;
     return new ClientLimits(
         memory,
-        pacer,
+        scheduler,
         messageBytesMax,
         new ConnectionLimit(connections - monitoring, memory.rejections()),
         new ConnectionLimit(monitoring, memory.rejections()),
@@ -60,7 +64,7 @@ public record ClientLimits(
   public ClientLimits forMonitoring() {
     return new ClientLimits(
         memory,
-        pacer,
+        scheduler,
         messageBytesMax,
         monitoringConnections,
         monitoringConnections,

@@ -5,7 +5,6 @@ import io.balsa.kv.http.HttpHandler;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.rpc.ClientCertificate;
 import io.balsa.kv.rpc.HeaderMemory;
-import io.balsa.kv.rpc.wire.BundleOpener;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
@@ -111,7 +110,6 @@ public final class ClientPort implements AutoCloseable {
             .directExecutor()
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-            .addTransportFilter(BundleOpener.transportFilter())
             .addTransportFilter(ClientCertificate.transportFilter())
             .protocolNegotiator(
                 new PortMultiplexer(
@@ -134,7 +132,7 @@ public final class ClientPort implements AutoCloseable {
             .keepAliveTime(settings.keepAliveInterval().toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(settings.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS);
     sockets.stream().skip(1).forEach(socket -> builder.addListenAddress(socket.address()));
-    services.forEach(builder::addService);
+    services.forEach(service -> builder.addService(PacedCall.pace(service, limits.scheduler())));
     try {
       return new ClientPort(acceptor, workers, builder.build().start());
     } catch (IOException e) {

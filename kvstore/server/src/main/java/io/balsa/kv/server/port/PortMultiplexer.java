@@ -1,8 +1,5 @@
 package io.balsa.kv.server.port;
 
-import io.balsa.kv.rpc.wire.BundleOpener;
-import io.balsa.kv.rpc.wire.DeferredMessages;
-import io.grpc.Attributes;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
@@ -37,18 +34,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
     CallGuard.install(handler, limits, calls);
-    return new TlsInstaller(
-        handshakes,
-        new PrefaceDetector(
-            grpc.newHandler(handler), pipeline -> addWriters(pipeline, handler), http1));
-  }
-
-  /** Writes pass through the pipeline from its end, so the opener never sees a placeholder. */
-  private static Attributes addWriters(
-      ChannelPipeline pipeline, GrpcHttp2ConnectionHandler handler) {
-    DeferredMessageWriter deferred = new DeferredMessageWriter(handler);
-    pipeline.addLast(new BundleOpener(), deferred);
-    return Attributes.newBuilder().set(DeferredMessages.OF_CONNECTION, deferred.messages()).build();
+    return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1));
   }
 
   @Override

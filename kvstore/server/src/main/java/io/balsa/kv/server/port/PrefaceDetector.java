@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,20 +39,14 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
   private static final long TIMEOUT_SECONDS = 60;
 
   private final ChannelHandler grpc;
-  private final Function<ChannelPipeline, Attributes> grpcWriters;
   private final Consumer<ChannelPipeline> http1;
   private @Nullable ScheduledFuture<?> timeout;
 
   /**
    * @param grpc gRPC's plaintext negotiation
-   * @param grpcWriters adds the handlers that precede gRPC's for writes, and returns the connection's attributes for them
    * @param http1 adds the handlers of an HTTP/1.1 connection
    */
-  public PrefaceDetector(
-      ChannelHandler grpc,
-      Function<ChannelPipeline, Attributes> grpcWriters,
-      Consumer<ChannelPipeline> http1) {
-    this.grpcWriters = grpcWriters;
+  public PrefaceDetector(ChannelHandler grpc, Consumer<ChannelPipeline> http1) {
     this.grpc = grpc;
     this.http1 = http1;
   }
@@ -100,16 +93,17 @@ public final class PrefaceDetector extends ByteToMessageDecoder {
   private void switchToGrpc(ChannelHandlerContext ctx) {
     ChannelPipeline pipeline = ctx.pipeline();
     pipeline.addAfter(ctx.name(), null, grpc);
-    Attributes attributes = attributes(pipeline, grpcWriters.apply(pipeline));
+    pipeline.addLast(new MessagePieces());
+    Attributes attributes = attributes(pipeline);
     ctx.fireUserEventTriggered(
         InternalProtocolNegotiationEvent.withAttributes(
             InternalProtocolNegotiationEvent.getDefault(), attributes));
     pipeline.remove(this); // Forwards the received bytes.
   }
 
-  /** Completes the connection's attributes for gRPC with its event loop and the TLS session with the client's certificate. */
-  private static Attributes attributes(ChannelPipeline pipeline, Attributes others) {
-    Attributes attributes = ConnectionLoop.addTo(others, pipeline.channel().eventLoop());
+  /** Returns the connection's attributes for gRPC: its event loop and the TLS session with the client's certificate. */
+  private static Attributes attributes(ChannelPipeline pipeline) {
+    Attributes attributes = ConnectionLoop.addTo(Attributes.EMPTY, pipeline.channel().eventLoop());
     SslHandler tls = pipeline.get(SslHandler.class);
     return tls == null
         ? attributes

@@ -24,7 +24,6 @@ final class ResponseMonitor {
 
   private final CallGuard guard;
   private final Http2ConnectionHandler connection;
-  private final PacedFlowController pacing;
   private final MemoryBudget budget;
   private final Http2Connection.PropertyKey key;
 
@@ -36,12 +35,7 @@ final class ResponseMonitor {
     private int stalledChecks;
   }
 
-  ResponseMonitor(
-      CallGuard guard,
-      Http2ConnectionHandler connection,
-      PacedFlowController pacing,
-      MemoryBudget budget) {
-    this.pacing = pacing;
+  ResponseMonitor(CallGuard guard, Http2ConnectionHandler connection, MemoryBudget budget) {
     this.guard = guard;
     this.connection = connection;
     this.budget = budget;
@@ -67,7 +61,7 @@ final class ResponseMonitor {
         .connection()
         .forEachActiveStream(
             stream -> {
-              if (flow.hasFlowControlled(stream) && !pacing.isHeldBack(stream)) {
+              if (flow.hasFlowControlled(stream)) {
                 unread.add(stream);
               } else {
                 stream.removeProperty(key);

@@ -15,8 +15,9 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
-import io.balsa.kv.rpc.ListPacer;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -58,7 +59,7 @@ final class ClientLimitsTest {
       new ClientLimits(
           new ClientMemory(
               responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections),
-          new ListPacer(1 << 20, System::nanoTime),
+          Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           3 * MIB,
           new ConnectionLimit(3, rejections),
           new ConnectionLimit(3, rejections),
@@ -127,7 +128,7 @@ final class ClientLimitsTest {
     int threads = Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     ClientLimits few =
         ClientLimits.of(
-            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), limits.pacer(), MIB);
+            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), limits.scheduler(), MIB);
     assertThat(few.connections().connectionsMax()).isEqualTo(224);
     assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
   }

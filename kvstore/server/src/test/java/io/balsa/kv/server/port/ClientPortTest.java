@@ -15,7 +15,8 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -53,7 +54,7 @@ final class ClientPortTest {
           MemoryPlan.DEFAULT,
           1000,
           ClientMemory.of(MemoryPlan.DEFAULT),
-          new ListPacer(1 << 20, System::nanoTime),
+          Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           SETTINGS.messageBytesMax());
 
   private final HttpClient http =

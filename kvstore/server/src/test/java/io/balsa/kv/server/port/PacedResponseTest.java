@@ -12,8 +12,10 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.rpc.ListPacer;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -31,19 +33,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client port holds back long responses while its pacer requires it. */
+/** The client port holds back long responses while the scheduler requires it. */
 @SuppressWarnings("NullAway.Init") // Each test calls open() with its own settings.
 final class PacedResponseTest {
   private static final int MIB = 1 << 20;
   private static final ByteString LONG_VALUE = randomBytes(8 * MIB);
 
-  /** Stands still during a test, so that the pacer remains active. */
-  private volatile long now;
+  /** Long responses wait until a test lets time pass. */
+  private final ManualRuntime runtime = new ManualRuntime(1);
 
   /** The calls with long responses. */
   private final List<WeakReference<Object>> answered = new CopyOnWriteArrayList<>();
 
-  private ListPacer pacer;
+  private Scheduler scheduler;
   private ClientPort port;
   private ManagedChannel channel;
 
@@ -53,13 +55,13 @@ final class PacedResponseTest {
     return ByteString.copyFrom(bytes);
   }
 
-  private void open(long bytesPerSecond, int windowBytes) {
-    pacer = new ListPacer(bytesPerSecond, () -> now);
+  private void open(int windowBytes) {
+    scheduler = Scheduler.ofMember(runtime, 2, 1024 * MIB);
     for (int write = 0; write < 4; write++) {
-      now += TimeUnit.MILLISECONDS.toNanos(50);
-      pacer.onWrite(1);
+      runtime.advance(Duration.ofMillis(50));
+      scheduler.onWrite(1);
     }
-    assertThat(pacer.trySendUnpaced(Long.MAX_VALUE)).isFalse();
+    assertThat(scheduler.awaitBandwidth(new ClientId("flooding", ""), 256 * MIB)).isDone();
     ReservedPort socket =
         ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
     Duration never = Duration.ofHours(1);
@@ -69,7 +71,7 @@ final class PacedResponseTest {
             new ClientPort.Settings(MIB, 100, never, never, never),
             List.of(new Kv().bindService(), new Backup().bindService()),
             new HttpRoutes(),
-            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, pacer, MIB));
+            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, scheduler, MIB));
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()
@@ -96,17 +98,19 @@ final class PacedResponseTest {
   @ParameterizedTest
   @ValueSource(ints = {64 << 10, MIB, 1 << 30})
   void pacedResponsesArriveCompletely(int windowBytes) throws Exception {
-    open(8L << 30, windowBytes);
+    open(windowBytes);
     Future<RangeResponse> first = range(8 * MIB);
     Future<RangeResponse> second = range(3 * MIB + 1);
+    assertThat(hasValue(range(1), 1)).isTrue();
+    runtime.advance(Duration.ofSeconds(1));
     assertThat(hasValue(first, 8 * MIB)).isTrue();
     assertThat(hasValue(second, 3 * MIB + 1)).isTrue();
-    assertThat(pacer.delay()).isPositive();
+    assertThat(scheduler.load().sendWait()).isPositive();
   }
 
   @Test
   void otherCallsOfTheConnectionOvertakePacedResponse() throws Exception {
-    open(1, 1 << 30);
+    open(1 << 30);
     Future<RangeResponse> paced = range(3 * MIB);
     assertThat(hasValue(range(3 * MIB / 2), 3 * MIB / 2)).isTrue();
     SnapshotResponse backup =
@@ -121,17 +125,14 @@ final class PacedResponseTest {
   }
 
   @Test
-  void cancelledCallsLeaveNeitherDebtNorMemoryBehind() throws Exception {
-    open(1, 1 << 30);
-    assertThat(pacer.reserve(10_000)).isZero(); // Now even the first piece must wait.
-    long waitBefore = pacer.reserve(0);
+  void cancelledCallsLeaveNoMemoryBehind() throws Exception {
+    open(1 << 30);
     for (int call = 0; call < 3; call++) {
       Future<RangeResponse> paced = range(3 * MIB);
       assertThat(hasValue(range(1), 1)).isTrue();
       assertThat(paced.cancel(true)).isTrue();
       assertThat(hasValue(range(1), 1)).isTrue();
     }
-    assertThat(pacer.reserve(0)).isEqualTo(waitBefore);
     for (int attempt = 0; attempt < 5 && isAnyCallInMemory(); attempt++) {
       System.gc();
     }
@@ -140,17 +141,6 @@ final class PacedResponseTest {
 
   private boolean isAnyCallInMemory() {
     return answered.stream().anyMatch(observer -> observer.get() != null);
-  }
-
-  @Test
-  void parallelListsOfOneConnectionWaitForOnePieceAtATime() throws Exception {
-    open(1, 1 << 30);
-    assertThat(pacer.reserve(10_000)).isZero();
-    List<Future<RangeResponse>> paced = List.of(range(3 * MIB), range(3 * MIB), range(3 * MIB));
-    assertThat(hasValue(range(1), 1)).isTrue();
-    assertThat(paced).noneMatch(Future::isDone);
-    assertThat(Duration.ofNanos(pacer.reserve(0)).toSeconds())
-        .isLessThanOrEqualTo(10_000 + (256 << 10));
   }
 
   /** Responds with as many bytes as the request's limit. */

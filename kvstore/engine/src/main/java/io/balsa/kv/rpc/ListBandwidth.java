@@ -1,23 +1,20 @@
 package io.balsa.kv.rpc;
 
-import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the bandwidth of long responses while they slow down writes (decision 31). Thread-safe.
+ * Limits the bandwidth of long responses while they slow down writes (decision 41). Thread-safe.
  *
- * <p>As in LEDBAT (RFC 6817), the pacer compares the current latency with a baseline. It halves the rate if writes take
+ * <p>As in LEDBAT (RFC 6817), it compares the current latency with a baseline. It halves the rate if writes take
  * much longer than usual, and otherwise raises it slowly. Without writes, nothing is paced.
  */
-public final class ListPacer {
-  private static final long MIB = 1 << 20;
-
-  /** The default minimum rate for each processor. Sending at this rate takes a few percent of its time. */
-  private static final long BYTES_PER_SECOND_PER_PROCESSOR = 32 * MIB;
-
+final class ListBandwidth {
   /** After a pause, this amount is sent without a limit, so that a starting client isn't delayed. */
-  static final long BURST_BYTES = 128 * MIB;
+  static final long BURST_BYTES = 128 << 20;
+
+  /** Bandwidth that was unused for this long is still available, because timers are late. */
+  private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -48,7 +45,6 @@ public final class ListPacer {
   private double baselineNanos = Double.NaN;
 
   private long burstLeft = BURST_BYTES;
-  private long lastSendAt;
 
   /** The time at which all bytes so far would have been sent at the current rate. */
   private long freeAt;
@@ -59,25 +55,19 @@ public final class ListPacer {
   private long writeNanos;
   private long intervalBytes;
   private boolean hasDelayed;
-  private long delayNanos;
 
   /** @param bytesPerSecondMin the bandwidth that long responses together always receive; {@link Long#MAX_VALUE} disables pacing */
-  public ListPacer(long bytesPerSecondMin, LongSupplier nanoClock) {
+  ListBandwidth(long bytesPerSecondMin, LongSupplier nanoClock) {
     this.isUnlimited = bytesPerSecondMin == Long.MAX_VALUE;
     this.rateMin = bytesPerSecondMin / 1e9;
     this.rate = rateMin;
     this.nanoClock = nanoClock;
     this.intervalStart = nanoClock.getAsLong();
-    this.lastSendAt = intervalStart;
     this.freeAt = intervalStart;
   }
 
-  public static long defaultBytesPerSecondMin() {
-    return Runtime.getRuntime().availableProcessors() * BYTES_PER_SECOND_PER_PROCESSOR;
-  }
-
   /** Records the time from a proposal until its result. */
-  public synchronized void onWrite(long nanos) {
+  synchronized void onWrite(long nanos) {
     long now = nanoClock.getAsLong();
     writes++;
     // A single write that has waited for an election must not distort the baseline for long.
@@ -109,46 +99,28 @@ public final class ListPacer {
     }
   }
 
-  /** Counts bytes and returns true if they may be sent at any speed. Otherwise, the caller must {@link #reserve} them. */
-  public synchronized boolean trySendUnpaced(long bytes) {
+  /** Returns the nanoseconds that a waiting response must still wait; 0 if it may be sent. */
+  synchronized long delayNanos() {
+    long delay = Math.max(0, freeAt - nanoClock.getAsLong());
+    hasDelayed |= delay > 0;
+    return delay;
+  }
+
+  /** Counts sent bytes. They delay the next ones, unless they are part of a burst or there are no writes to protect. */
+  synchronized void onSent(long bytes) {
     long now = nanoClock.getAsLong();
-    if (now - lastSendAt >= PAUSE_NANOS) {
+    if (now - freeAt >= PAUSE_NANOS) {
       burstLeft = BURST_BYTES;
     }
-    lastSendAt = now;
     boolean hasWrites = hasRecentWrites && now - intervalStart <= INTERVAL_NANOS_MAX;
-    if (!isUnlimited && hasWrites && bytes > burstLeft) {
-      burstLeft = 0;
-      return false;
-    }
+    boolean isPaced = !isUnlimited && hasWrites && bytes > burstLeft;
+    freeAt = isPaced ? now - Math.min(now - freeAt, SLACK_NANOS) + (long) (bytes / rate) : now;
     burstLeft = Math.max(0, burstLeft - bytes);
     intervalBytes += bytes;
-    return true;
-  }
-
-  /** Counts bytes, and returns the nanoseconds after which they may be sent. Callers are served in their order. */
-  public synchronized long reserve(long bytes) {
-    long now = nanoClock.getAsLong();
-    long wait = Math.max(0, freeAt - now);
-    freeAt = now + wait + (long) (bytes / rate);
-    intervalBytes += bytes;
-    hasDelayed |= wait > 0;
-    delayNanos += wait;
-    return wait;
-  }
-
-  /** Returns reserved bytes that won't be sent, so that later callers needn't wait for them. */
-  public synchronized void release(long bytes) {
-    freeAt -= (long) (bytes / rate);
   }
 
   /** The bandwidth that paced responses currently share. */
-  public synchronized double bytesPerSecond() {
+  synchronized double bytesPerSecond() {
     return rate * 1e9;
-  }
-
-  /** The total time that responses have waited. */
-  public synchronized Duration delay() {
-    return Duration.ofNanos(delayNanos);
   }
 }

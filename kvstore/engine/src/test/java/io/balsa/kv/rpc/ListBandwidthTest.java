@@ -7,7 +7,7 @@ import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** Simulates a flood of lists beside one write per millisecond. */
-final class ListPacerTest {
+final class ListBandwidthTest {
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long RATE_MIN = 64_000_000;
 
@@ -17,13 +17,18 @@ final class ListPacerTest {
   private static final int PIECE_BYTES = 20_000;
 
   private long now = Long.MAX_VALUE - 3_000 * MILLI;
-  private final ListPacer pacer = new ListPacer(RATE_MIN, () -> now);
+  private final ListBandwidth bandwidth = new ListBandwidth(RATE_MIN, () -> now);
   private long nextPieceAt = now;
+
+  private static long delayAfter(ListBandwidth limit, long bytes) {
+    limit.onSent(bytes);
+    return limit.delayNanos();
+  }
 
   private void writeOnly(int seconds) {
     for (int milli = 0; milli < 1_000 * seconds; milli++) {
       now += MILLI;
-      pacer.onWrite(MILLI);
+      bandwidth.onWrite(MILLI);
     }
     nextPieceAt = now;
   }
@@ -40,27 +45,27 @@ final class ListPacerTest {
       long bytes = 0;
       while (nextPieceAt - end < 0 && bytes < RATE_MAX / 1_000) {
         now = nextPieceAt - now > 0 ? nextPieceAt : now;
-        nextPieceAt = now + (pacer.trySendUnpaced(PIECE_BYTES) ? 0 : pacer.reserve(PIECE_BYTES));
+        nextPieceAt = now + delayAfter(bandwidth, PIECE_BYTES);
         bytes += PIECE_BYTES;
       }
       now = end;
       total += bytes;
       long nanos = latency.applyAsLong(bytes * 1_000);
       if (nanos >= 0) {
-        pacer.onWrite(nanos);
+        bandwidth.onWrite(nanos);
       }
     }
     return total / seconds;
   }
 
   @Test
-  void unlimitedResponsesAreNotSentInPieces() {
-    ListPacer unlimited = new ListPacer(Long.MAX_VALUE, () -> now);
+  void unlimitedResponsesAreNotPaced() {
+    ListBandwidth unlimited = new ListBandwidth(Long.MAX_VALUE, () -> now);
     for (int milli = 0; milli < 1_000; milli++) {
       now += MILLI;
       unlimited.onWrite(MILLI);
     }
-    assertThat(unlimited.trySendUnpaced(2 * ListPacer.BURST_BYTES)).isTrue();
+    assertThat(delayAfter(unlimited, 2 * ListBandwidth.BURST_BYTES)).isZero();
   }
 
   @Test
@@ -106,9 +111,10 @@ final class ListPacerTest {
   void firstListAfterPauseIsNotPaced() {
     writeOnly(1);
     flood(1, rate -> 10 * MILLI);
-    assertThat(pacer.trySendUnpaced(PIECE_BYTES)).isFalse();
+    assertThat(delayAfter(bandwidth, 1 << 20)).isPositive();
     writeOnly(5);
-    assertThat(pacer.trySendUnpaced(ListPacer.BURST_BYTES)).isTrue();
-    assertThat(pacer.trySendUnpaced(PIECE_BYTES)).isFalse();
+    now += 20 * MILLI; // The pause begins when the last MiB has been sent.
+    assertThat(delayAfter(bandwidth, ListBandwidth.BURST_BYTES)).isZero();
+    assertThat(delayAfter(bandwidth, 1 << 20)).isPositive();
   }
 }
