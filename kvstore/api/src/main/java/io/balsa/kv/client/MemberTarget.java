@@ -1,9 +1,6 @@
 package io.balsa.kv.client;
 
-import static java.util.stream.Collectors.joining;
-
 import io.balsa.kv.api.HostAndPort;
-import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.NameResolverProvider;
@@ -17,22 +14,19 @@ import java.net.SocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Targets of gRPC channels to members. Unlike gRPC's own targets, they accept host names with an underscore, and the
  * name is resolved again after each lost connection instead of being cached for 30 s. Thread-safe.
  */
-public final class MemberTarget {
+final class MemberTarget {
   private static final String SCHEME = "balsa-member";
-  private static final String SEPARATOR = ",";
 
   static {
     NameResolverRegistry.getDefaultRegistry().register(new Provider());
@@ -41,17 +35,11 @@ public final class MemberTarget {
   private MemberTarget() {}
 
   /** Returns the target for {@code ManagedChannelBuilder.forTarget}. */
-  public static String of(HostAndPort member) {
-    return of(List.of(member));
-  }
-
-  /** Returns a target for a channel that connects to the first of these members that accepts the connection. */
-  public static String of(List<HostAndPort> members) {
-    String path = members.stream().map(HostAndPort::toString).collect(joining(SEPARATOR, "/", ""));
+  static String of(HostAndPort member) {
     try {
-      return new URI(SCHEME, "", path, null).toString();
+      return new URI(SCHEME, "", "/" + member, null).toString();
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("can't connect to " + members, e);
+      throw new IllegalArgumentException("can't connect to " + member, e);
     }
   }
 
@@ -82,23 +70,13 @@ public final class MemberTarget {
       if (!SCHEME.equals(target.getScheme())) {
         return null;
       }
-      List<HostAndPort> members =
-          Pattern.compile(SEPARATOR, Pattern.LITERAL)
-              .splitAsStream(target.getPath().substring(1))
-              .map(member -> parse(member, target))
-              .toList();
-      return new Resolver(members, args);
-    }
-
-    private static HostAndPort parse(String member, URI target) {
-      return HostAndPort.parse(member)
-          .orElseThrow(() -> new IllegalArgumentException(target + " has no host or no port"));
+      return new Resolver(HostAndPort.parse(target.getPath().substring(1)).orElseThrow(), args);
     }
   }
 
   /** Resolves host names on gRPC's executor for blocking calls. gRPC retries failed lookups with a back-off. */
   private static final class Resolver extends NameResolver {
-    private final List<HostAndPort> members;
+    private final HostAndPort member;
     private final SynchronizationContext context;
     private final Executor executor;
 
@@ -106,8 +84,8 @@ public final class MemberTarget {
     private @Nullable Listener2 listener;
     private boolean isResolving;
 
-    Resolver(List<HostAndPort> members, Args args) {
-      this.members = members;
+    Resolver(HostAndPort member, Args args) {
+      this.member = member;
       this.context = args.getSynchronizationContext();
       Executor offload = args.getOffloadExecutor();
       this.executor = offload == null ? args.getScheduledExecutorService() : offload;
@@ -115,7 +93,7 @@ public final class MemberTarget {
 
     @Override
     public String getServiceAuthority() {
-      return members.get(0).toString();
+      return member.toString();
     }
 
     @Override
@@ -133,40 +111,22 @@ public final class MemberTarget {
     }
 
     private void resolve() {
-      List<EquivalentAddressGroup> addresses = new ArrayList<>();
-      Status failure = Status.UNAVAILABLE;
-      for (HostAndPort member : members) {
-        try {
-          addresses.addAll(resolve(member));
-        } catch (UnknownHostException e) {
-          failure =
-              Status.UNAVAILABLE
-                  .withDescription("can't resolve the host name " + member.host())
-                  .withCause(e);
-        }
-      }
       ResolutionResult result =
-          ResolutionResult.newBuilder()
-              .setAddressesOrError(
-                  addresses.isEmpty()
-                      ? StatusOr.fromStatus(failure)
-                      : StatusOr.fromValue(addresses))
-              .build();
+          ResolutionResult.newBuilder().setAddressesOrError(addresses()).build();
       context.execute(() -> publish(result));
     }
 
-    private List<EquivalentAddressGroup> resolve(HostAndPort member) throws UnknownHostException {
-      // Each member's certificate contains only its own name.
-      Attributes name =
-          members.size() == 1
-              ? Attributes.EMPTY
-              : Attributes.newBuilder()
-                  .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, member.toString())
-                  .build();
-      return Arrays.stream(InetAddress.getAllByName(member.host()))
-          .map(address -> new InetSocketAddress(address, member.port()))
-          .map(address -> new EquivalentAddressGroup(address, name))
-          .toList();
+    private StatusOr<List<EquivalentAddressGroup>> addresses() {
+      try {
+        return StatusOr.fromValue(
+            Arrays.stream(InetAddress.getAllByName(member.host()))
+                .map(address -> new InetSocketAddress(address, member.port()))
+                .map(EquivalentAddressGroup::new)
+                .toList());
+      } catch (UnknownHostException e) {
+        String reason = "can't resolve the host name " + member.host();
+        return StatusOr.fromStatus(Status.UNAVAILABLE.withDescription(reason).withCause(e));
+      }
     }
 
     private void publish(ResolutionResult result) {

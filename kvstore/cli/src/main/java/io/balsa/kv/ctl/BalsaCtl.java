@@ -25,6 +25,8 @@ import java.util.logging.Logger;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
@@ -129,8 +131,17 @@ public final class BalsaCtl implements Invocation.Source {
   }
 
   private static void adaptHelp(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    if (!spec.helpCommand()) {
+      for (OptionSpec standard : spec.root().options()) { // --help and --version
+        spec.addOption(OptionSpec.builder(standard).build());
+      }
+    }
+    if (!spec.subcommands().isEmpty()) {
+      spec.usageMessage().synopsisSubcommandLabel("COMMAND");
+    }
     // Most commands have too many options to list each of them twice.
-    command.getCommandSpec().usageMessage().abbreviateSynopsis(true);
+    spec.usageMessage().abbreviateSynopsis(true);
     command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_OPTION_LIST, new OptionSections());
     command.getSubcommands().values().forEach(BalsaCtl::adaptHelp);
   }

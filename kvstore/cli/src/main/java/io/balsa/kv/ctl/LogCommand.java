@@ -7,8 +7,6 @@ import picocli.CommandLine.HelpCommand;
 @Command(
     name = "log",
     description = "Inspects and repairs the Raft log of a stopped member.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       LogVerifyCommand.class,
       LogDumpCommand.class,

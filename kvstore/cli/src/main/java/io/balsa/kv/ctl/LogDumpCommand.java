@@ -24,7 +24,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "dump",
     description = "Lists the entries of a log, one per line. Doesn't change the log.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "With -w json, each entry is a JSON object on its own line. A damaged log is listed up to the damage,"

@@ -21,7 +21,6 @@ import picocli.CommandLine.Spec;
     name = "repair",
     description =
         "Explains the options for a damaged log, and truncates it at the damage on request.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """

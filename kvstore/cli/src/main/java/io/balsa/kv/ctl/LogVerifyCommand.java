@@ -26,7 +26,6 @@ import picocli.CommandLine.Spec;
     name = "verify",
     description =
         "Verifies the checksums of all records and entries of a log. Doesn't change the log.",
-    mixinStandardHelpOptions = true,
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
       "0:the log is undamaged, or only its last write is incomplete after a crash",

@@ -10,7 +10,6 @@ import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.ctl.output.TextTable;
 import io.balsa.kv.members.MemberList;
-import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.MemberListRequest;
@@ -18,7 +17,6 @@ import io.balsa.kv.proto.MemberListResponse;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberUpdateRequest;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.MemberStatus;
 import io.grpc.StatusRuntimeException;
@@ -36,8 +34,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "member",
     description = "Shows and changes the members of a running cluster.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {MemberJoinCommand.class, MemberRemoveCommand.class, HelpCommand.class})
 final class MemberCommand {
   @Spec private CommandSpec command = CommandSpec.create();
@@ -48,7 +44,7 @@ final class MemberCommand {
     s
   }
 
-  @Command(name = "list", description = "Lists the members.", mixinStandardHelpOptions = true)
+  @Command(name = "list", description = "Lists the members.")
   @OutputFormats({
     Printer.Format.simple,
     Printer.Format.json,
@@ -68,7 +64,8 @@ final class MemberCommand {
           Consistency consistency) {
     MemberListResponse response =
         client
-            .stub(ClusterGrpc::newBlockingStub)
+            .store()
+            .cluster()
             .memberList(
                 MemberListRequest.newBuilder()
                     .setLinearizable(consistency == Consistency.l)
@@ -97,7 +94,8 @@ final class MemberCommand {
   private void explainPendingVoters(Client client) {
     try {
       client
-          .stub(AdminGrpc::newBlockingStub)
+          .store()
+          .admin()
           .clusterStatus(ClusterStatusRequest.getDefaultInstance())
           .getMembersList()
           .stream()
@@ -131,7 +129,6 @@ final class MemberCommand {
   @Command(
       name = "add",
       description = "Adds a member, and prints the settings for its first start.",
-      mixinStandardHelpOptions = true,
       footer = {"", "'balsactl member join' does the same, and can safely be repeated."})
   int add(
       @Mixin Client client,
@@ -147,7 +144,8 @@ final class MemberCommand {
           boolean isLearner) {
     var response =
         client
-            .stub(ClusterGrpc::newBlockingStub)
+            .store()
+            .cluster()
             .memberAdd(
                 MemberAddRequest.newBuilder()
                     .addAllPeerURLs(peerUrls)
@@ -161,35 +159,30 @@ final class MemberCommand {
                     member.getPeerURLsList().stream()
                         .map(url -> (member.getID() == id ? name : member.getName()) + "=" + url))
             .collect(Collectors.joining(","));
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .withMemberIds()
-                .simple(
-                    text -> {
-                      text.line(
-                          "Member %16x added%sto cluster %16x"
-                              .formatted(
-                                  id,
-                                  isLearner ? " as learner " : " ",
-                                  response.getHeader().getClusterId()));
-                      text.line("");
-                      text.line("ETCD_NAME=\"" + name + "\"");
-                      text.line("ETCD_INITIAL_CLUSTER=\"" + initialCluster + "\"");
-                      text.line(
-                          "ETCD_INITIAL_ADVERTISE_PEER_URLS=\""
-                              + String.join(",", peerUrls)
-                              + "\"");
-                      text.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
-                    }));
+    client.print(
+        Reply.of(response, response.getHeader())
+            .withMemberIds()
+            .simple(
+                text -> {
+                  text.line(
+                      "Member %16x added%sto cluster %16x"
+                          .formatted(
+                              id,
+                              isLearner ? " as learner " : " ",
+                              response.getHeader().getClusterId()));
+                  text.line("");
+                  text.line("ETCD_NAME=\"" + name + "\"");
+                  text.line("ETCD_INITIAL_CLUSTER=\"" + initialCluster + "\"");
+                  text.line(
+                      "ETCD_INITIAL_ADVERTISE_PEER_URLS=\"" + String.join(",", peerUrls) + "\"");
+                  text.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+                }));
     return BalsaCtl.SUCCESS;
   }
 
   @Command(
       name = "update",
-      description = "Changes the URLs at which the other members reach a member.",
-      mixinStandardHelpOptions = true)
+      description = "Changes the URLs at which the other members reach a member.")
   int update(
       @Mixin Client client,
       @Parameters(paramLabel = "MEMBER", description = "Id of the member.") String member,
@@ -203,23 +196,22 @@ final class MemberCommand {
     long id = Ids.member(member);
     var response =
         client
-            .stub(ClusterGrpc::newBlockingStub)
+            .store()
+            .cluster()
             .memberUpdate(
                 MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(peerUrls).build());
-    client.printer().print(reply(response, response.getHeader(), id, "updated in"));
+    client.print(reply(response, response.getHeader(), id, "updated in"));
     return BalsaCtl.SUCCESS;
   }
 
-  @Command(name = "promote", description = "Lets a learner vote.", mixinStandardHelpOptions = true)
+  @Command(name = "promote", description = "Lets a learner vote.")
   int promote(
       @Mixin Client client,
       @Parameters(paramLabel = "MEMBER", description = "Id of the member.") String member) {
     long id = Ids.member(member);
     var response =
-        client
-            .stub(ClusterGrpc::newBlockingStub)
-            .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
-    client.printer().print(reply(response, response.getHeader(), id, "promoted in"));
+        client.store().cluster().memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
+    client.print(reply(response, response.getHeader(), id, "promoted in"));
     return BalsaCtl.SUCCESS;
   }
 

@@ -1,6 +1,11 @@
 package io.balsa.kv.ctl;
 
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Endpoint;
+import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
@@ -8,9 +13,12 @@ import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.grpc.StatusRuntimeException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +41,6 @@ import picocli.CommandLine.Spec;
       "Prepares the first start of a member: adds it to the running cluster, or lets it start the cluster.",
       "Prints the settings for this start as environment variables."
     },
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """
@@ -41,6 +49,9 @@ import picocli.CommandLine.Spec;
       the server's environment variables, such as ETCD_NAME."""
     })
 final class MemberJoinCommand implements Callable<Integer> {
+  private static final Duration UNSTABLE_MAX = Duration.ofSeconds(30);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
   @Option(
       names = "--name",
       defaultValue = "${env:ETCD_NAME:-}",
@@ -80,7 +91,7 @@ final class MemberJoinCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     requireSet("--name", name);
     requireSet("--initial-advertise-peer-urls", peerUrls);
     requireSet("--data-dir", dataDir);
@@ -101,12 +112,17 @@ final class MemberJoinCommand implements Callable<Integer> {
       throw new CtlException(String.valueOf(e.getMessage()));
     }
     List<String> failures = new ArrayList<>();
-    Optional<ClusterConnection> opened = ClusterConnection.open(endpoint, failures);
-    if (opened.isPresent()) {
-      try (ClusterConnection cluster = opened.get()) {
-        join(cluster, urls, initial);
+    for (String url : endpoint.all()) {
+      try (StoreClient store = endpoint.open(url)) {
+        Optional<List<Member>> members =
+            members(store, failure -> failures.add(url + ": " + failure));
+        if (members.isPresent()) {
+          join(store, members.get(), urls, initial);
+          return BalsaCtl.SUCCESS;
+        }
       }
-    } else if (initial.isPresent()) {
+    }
+    if (initial.isPresent()) {
       log("no running cluster found; member " + name + " starts it with the other initial members");
       print("new", initialMembers);
     } else {
@@ -119,16 +135,28 @@ final class MemberJoinCommand implements Callable<Integer> {
     return BalsaCtl.SUCCESS;
   }
 
+  /** Returns nothing if the member can't be reached or has no leader. Throws if it rejects the call. */
+  private static Optional<List<Member>> members(StoreClient store, Consumer<String> onUnavailable) {
+    try {
+      return Optional.of(store.members());
+    } catch (StatusRuntimeException e) {
+      if (!StoreErrors.isUnavailable(e)) {
+        throw e;
+      }
+      onUnavailable.accept(CallFailure.describe(e.getStatus()));
+      return Optional.empty();
+    }
+  }
+
   private void join(
-      ClusterConnection cluster, List<String> urls, Optional<InitialCluster> initial) {
+      StoreClient store, List<Member> current, List<String> urls, Optional<InitialCluster> initial)
+      throws InterruptedException {
     Optional<Member> listed =
-        cluster.members().stream()
+        current.stream()
             .filter(member -> sorted(member.getPeerURLsList()).equals(sorted(urls)))
             .findFirst();
     if (listed.isEmpty()) {
-      List<Member> members =
-          cluster.add(
-              urls, () -> log("waiting until the members have been connected for five seconds"));
+      List<Member> members = add(store, urls);
       log("added member " + name + " to the cluster, which now has " + members.size() + " members");
       print("existing", flag(members, urls));
       return;
@@ -143,7 +171,27 @@ final class MemberJoinCommand implements Callable<Integer> {
     if (initial.isPresent() && initial.get().memberId(name).equals(id)) {
       print("new", initialMembers);
     } else {
-      print("existing", flag(cluster.members(), urls));
+      print("existing", flag(current, urls));
+    }
+  }
+
+  /** Adds a voter and returns all members. Members that have just started, or just been added, refuse this for some seconds. */
+  private List<Member> add(StoreClient store, List<String> urls) throws InterruptedException {
+    MemberAddRequest request = MemberAddRequest.newBuilder().addAllPeerURLs(urls).build();
+    long start = System.nanoTime();
+    for (int attempt = 0; ; attempt++) {
+      try {
+        return store.cluster().memberAdd(request).getMembersList();
+      } catch (StatusRuntimeException e) {
+        if (!StoreErrors.is(e, KvError.UNHEALTHY_CLUSTER)
+            || System.nanoTime() - start >= UNSTABLE_MAX.toNanos()) {
+          throw e;
+        }
+      }
+      if (attempt == 0) {
+        log("waiting until the members have been connected for five seconds");
+      }
+      Pause.of(RETRY_INTERVAL);
     }
   }
 

@@ -3,9 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.model.MemberId;
-import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.proto.MemberListRequest;
 import io.balsa.kv.proto.MemberRemoveRequest;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -17,8 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code balsactl member remove}. */
 @Command(
     name = "remove",
-    description = "Removes members from the cluster. Their processes exit with code 3.",
-    mixinStandardHelpOptions = true)
+    description = "Removes members from the cluster. Their processes exit with code 3.")
 final class MemberRemoveCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MEMBER", arity = "1..*", description = "Names or ids of members.")
   private List<String> members = List.of();
@@ -32,11 +29,7 @@ final class MemberRemoveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<Member> all =
-        client
-            .stub(ClusterGrpc::newBlockingStub)
-            .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
-            .getMembersList();
+    List<Member> all = client.store().members();
     for (String wanted : members) {
       List<Member> found = all.stream().filter(member -> matches(member, wanted)).toList();
       if (found.size() > 1) {
@@ -52,10 +45,8 @@ final class MemberRemoveCommand implements Callable<Integer> {
 
   private void remove(long id) {
     var response =
-        client
-            .stub(ClusterGrpc::newBlockingStub)
-            .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-    client.printer().print(MemberCommand.reply(response, response.getHeader(), id, "removed from"));
+        client.store().cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+    client.print(MemberCommand.reply(response, response.getHeader(), id, "removed from"));
   }
 
   private static boolean matches(Member member, String wanted) {

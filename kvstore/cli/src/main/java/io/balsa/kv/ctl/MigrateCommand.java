@@ -2,9 +2,7 @@ package io.balsa.kv.ctl;
 
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Invocation;
-import io.balsa.kv.ctl.migrate.Connection;
 import io.balsa.kv.ctl.migrate.Migration;
-import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -20,7 +18,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "migrate",
     description = "Moves a running etcd cluster to Balsa, with every revision in place.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """
@@ -76,7 +73,7 @@ final class MigrateCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Migration migration =
-        new Migration(this::connect, sources, endpoint.all(), command.commandLine().getOut());
+        new Migration(endpoint::open, sources, endpoint.all(), command.commandLine().getOut());
     if (step.dryRun) {
       migration.dryRun();
     } else if (step.finish != null && step.finish.isWanted) {
@@ -88,15 +85,5 @@ final class MigrateCommand implements Callable<Integer> {
       migration.follow();
     }
     return BalsaCtl.SUCCESS;
-  }
-
-  private Connection connect(String url) {
-    ManagedChannel channel = endpoint.connect(url);
-    try {
-      return new Connection(channel, endpoint.authenticated(channel));
-    } catch (RuntimeException e) {
-      channel.shutdownNow();
-      throw e;
-    }
   }
 }

@@ -7,8 +7,6 @@ import picocli.CommandLine.HelpCommand;
 @Command(
     name = "snapshot",
     description = "Saves a cluster's data to a file, and creates a new cluster from a saved file.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = {
       SnapshotSaveCommand.class,
       SnapshotStatusCommand.class,

@@ -20,7 +20,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description = "Creates the data directory of a member of a new cluster from a snapshot.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """

@@ -1,16 +1,14 @@
 package io.balsa.kv.ctl;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.maintenance.bbolt.BboltFormat;
 import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.grpc.Context;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -35,7 +33,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "save",
     description = "Saves a snapshot of a running member to a file.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """
@@ -101,16 +98,12 @@ final class SnapshotSaveCommand implements Callable<Integer> {
   }
 
   private long save(String member) throws IOException {
-    ManagedChannel channel = endpoint.connect(member);
-    Context.CancellableContext call = Context.current().withCancellation();
-    Context previous = call.attach();
-    try (SnapshotDownload download = SnapshotDownload.to(file)) {
-      Iterator<SnapshotResponse> chunks =
-          MaintenanceGrpc.newBlockingStub(endpoint.authenticated(channel))
-              .snapshot(
-                  SnapshotRequest.newBuilder()
-                      .setFormat(format.orElse(Format.balsa).requested)
-                      .build());
+    SnapshotRequest request =
+        SnapshotRequest.newBuilder().setFormat(format.orElse(Format.balsa).requested).build();
+    // If the download fails, closing the client ends the call, and the member deletes its snapshot.
+    try (StoreClient store = endpoint.open(member);
+        SnapshotDownload download = SnapshotDownload.to(file)) {
+      Iterator<SnapshotResponse> chunks = store.maintenance().snapshot(request);
       ProgressLine progress = new ProgressLine(command.commandLine().getErr(), "saved");
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
@@ -122,11 +115,6 @@ final class SnapshotSaveCommand implements Callable<Integer> {
       }
       download.finish();
       return download.bytes();
-    } finally {
-      call.detach(previous);
-      // If the download failed, this ends the call, so that the member can delete its snapshot.
-      call.cancel(null);
-      channel.shutdownNow();
     }
   }
 

@@ -26,7 +26,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     description = "Verifies every byte of a snapshot and describes its contents.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       """

@@ -21,6 +21,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.InputStream;
+import java.io.StringWriter;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -127,6 +128,33 @@ final class ReadinessGateTest {
     try (TestCluster ready = TestCluster.start(other, 1)) {
       String endpoints = "--endpoints=" + cluster.clientUrl(0) + "," + ready.clientUrl(0);
       Ctl.expectSuccess("put", "k", "v", endpoints, "--command-timeout=30s");
+    }
+  }
+
+  @Test
+  void runningWatchAndLockSkipMemberThatIsNotReady(@TempDir Path other) throws Exception {
+    try (TestCluster ready = TestCluster.start(other, 3)) {
+      String endpoints =
+          "--endpoints=%s,%s,%s"
+              .formatted(ready.clientUrl(0), cluster.clientUrl(0), ready.clientUrl(1));
+      StringWriter events = new StringWriter();
+      StringWriter held = new StringWriter();
+      InputStream none = InputStream.nullInputStream();
+      Thread watch = Ctl.start(none, events, "watch", "job", "--prefix", "--rev=1", endpoints);
+      Thread lock =
+          Ctl.start(none, held, "lock", "job", "--ttl=600", "--command-timeout=30s", endpoints);
+      try {
+        ready.await(() -> events.toString().contains("PUT") && held.toString().contains("job/"));
+
+        ready.stop(0);
+        ready.leader();
+        lock.interrupt(); // Releases the lock.
+
+        ready.await(() -> events.toString().contains("DELETE"));
+        assertThat(events.toString()).containsOnlyOnce("PUT");
+      } finally {
+        watch.interrupt();
+      }
     }
   }
 

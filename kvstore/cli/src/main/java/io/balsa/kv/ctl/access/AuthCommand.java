@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.access;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.AuthDisableRequest;
@@ -19,23 +20,20 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "auth",
     description = "Enables and disables authentication.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class AuthCommand {
   private static final String ROOT = "root";
 
   @Command(
       name = "enable",
-      description = "Requires all clients to log in. The user root must exist.",
-      mixinStandardHelpOptions = true)
+      description = "Requires all clients to log in. The user root must exist.")
   int enable(@Mixin Client client) {
-    AuthGrpc.AuthBlockingStub auth = client.stub(AuthGrpc::newBlockingStub);
+    AuthGrpc.AuthBlockingStub auth = client.store().auth();
     AuthEnableRequest request = AuthEnableRequest.getDefaultInstance();
     try {
       var unused = auth.authEnable(request);
     } catch (StatusRuntimeException e) {
-      if (!isError(e, KvError.ROOT_ROLE_NOT_GRANTED)) {
+      if (!StoreErrors.is(e, KvError.ROOT_ROLE_NOT_GRANTED)) {
         throw e;
       }
       grantRootRole(auth);
@@ -49,7 +47,7 @@ public final class AuthCommand {
     try {
       var unused = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
     } catch (StatusRuntimeException e) {
-      if (!isError(e, KvError.ROLE_EXISTS)) {
+      if (!StoreErrors.is(e, KvError.ROLE_EXISTS)) {
         throw e;
       }
     }
@@ -58,42 +56,29 @@ public final class AuthCommand {
             AuthUserGrantRoleRequest.newBuilder().setUser(ROOT).setRole(ROOT).build());
   }
 
-  private static boolean isError(StatusRuntimeException failure, KvError error) {
-    return error.text().equals(failure.getStatus().getDescription());
-  }
-
-  @Command(
-      name = "disable",
-      description = "Lets all clients read and write everything.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "disable", description = "Lets all clients read and write everything.")
   int disable(@Mixin Client client) {
-    var unused =
-        client.stub(AuthGrpc::newBlockingStub).authDisable(AuthDisableRequest.getDefaultInstance());
+    var unused = client.store().auth().authDisable(AuthDisableRequest.getDefaultInstance());
     client.printer().line("Authentication Disabled");
     return 0;
   }
 
-  @Command(
-      name = "status",
-      description = "Shows whether authentication is enabled.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "status", description = "Shows whether authentication is enabled.")
   int status(@Mixin Client client) {
     AuthStatusResponse response =
-        client.stub(AuthGrpc::newBlockingStub).authStatus(AuthStatusRequest.getDefaultInstance());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .simple(
-                    text -> {
-                      text.line("Authentication Status: " + response.getEnabled());
-                      text.line("AuthRevision: " + response.getAuthRevision());
-                    })
-                .fields(
-                    text -> {
-                      text.value("Enabled", response.getEnabled());
-                      text.value("AuthRevision", response.getAuthRevision());
-                    }));
+        client.store().auth().authStatus(AuthStatusRequest.getDefaultInstance());
+    client.print(
+        Reply.of(response, response.getHeader())
+            .simple(
+                text -> {
+                  text.line("Authentication Status: " + response.getEnabled());
+                  text.line("AuthRevision: " + response.getAuthRevision());
+                })
+            .fields(
+                text -> {
+                  text.value("Enabled", response.getEnabled());
+                  text.value("AuthRevision", response.getAuthRevision());
+                }));
     return 0;
   }
 }

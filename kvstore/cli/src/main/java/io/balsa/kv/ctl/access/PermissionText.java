@@ -9,7 +9,6 @@ import java.util.stream.Collectors;
 
 /** Describes the permissions of a role. Stateless. */
 final class PermissionText {
-  private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
   private PermissionText() {}
 
@@ -21,7 +20,7 @@ final class PermissionText {
             ? List.of(
                 Permission.newBuilder()
                     .setPermType(Permission.Type.READWRITE)
-                    .setRangeEnd(OPEN_END)
+                    .setRangeEnd(KeySpan.ZERO)
                     .build())
             : permissions;
     return "Role "
@@ -54,7 +53,7 @@ final class PermissionText {
             : "";
     return "["
         + key
-        + (end.equals(OPEN_END) ? ", <open ended>" : ", " + ByteText.decode(end) + ")")
+        + (end.equals(KeySpan.ZERO) ? ", <open ended>" : ", " + ByteText.decode(end) + ")")
         + prefix;
   }
 }

@@ -1,12 +1,10 @@
 package io.balsa.kv.ctl.access;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.Reply;
-import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.AuthRoleDeleteRequest;
 import io.balsa.kv.proto.AuthRoleGetRequest;
@@ -24,8 +22,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "role",
     description = "Defines roles, which may read or write ranges of keys.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class RoleCommand {
   /** What a role may do with a range of keys. */
@@ -35,53 +31,39 @@ public final class RoleCommand {
     readwrite
   }
 
-  private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
-
-  @Command(name = "add", description = "Creates a role.", mixinStandardHelpOptions = true)
+  @Command(name = "add", description = "Creates a role.")
   int add(@Mixin Client client, @Parameters(paramLabel = "ROLE") String role) {
     var response =
-        client
-            .stub(AuthGrpc::newBlockingStub)
-            .roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
+        client.store().auth().roleAdd(AuthRoleAddRequest.newBuilder().setName(role).build());
     return client.confirm(response, response.getHeader(), "Role " + role + " created");
   }
 
-  @Command(name = "delete", description = "Deletes a role.", mixinStandardHelpOptions = true)
+  @Command(name = "delete", description = "Deletes a role.")
   int delete(@Mixin Client client, @Parameters(paramLabel = "ROLE") String role) {
     var response =
-        client
-            .stub(AuthGrpc::newBlockingStub)
-            .roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(role).build());
+        client.store().auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(role).build());
     return client.confirm(response, response.getHeader(), "Role " + role + " deleted");
   }
 
-  @Command(name = "list", description = "Lists all roles.", mixinStandardHelpOptions = true)
+  @Command(name = "list", description = "Lists all roles.")
   int list(@Mixin Client client) {
-    var response =
-        client.stub(AuthGrpc::newBlockingStub).roleList(AuthRoleListRequest.getDefaultInstance());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .simple(text -> response.getRolesList().forEach(text::line))
-                .fields(text -> text.value("Roles", UserCommand.quoted(response.getRolesList()))));
+    var response = client.store().auth().roleList(AuthRoleListRequest.getDefaultInstance());
+    client.print(
+        Reply.of(response, response.getHeader())
+            .simple(text -> response.getRolesList().forEach(text::line))
+            .fields(text -> text.value("Roles", UserCommand.quoted(response.getRolesList()))));
     return 0;
   }
 
-  @Command(
-      name = "get",
-      description = "Shows the permissions of a role.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "get", description = "Shows the permissions of a role.")
   int get(@Mixin Client client, @Parameters(paramLabel = "ROLE") String role) {
-    client.printer().print(show(client, role));
+    client.print(show(client, role));
     return 0;
   }
 
   static Reply show(Client client, String role) {
     var response =
-        client
-            .stub(AuthGrpc::newBlockingStub)
-            .roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build());
+        client.store().auth().roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build());
     return Reply.of(response, response.getHeader())
         .simple(text -> text.line(PermissionText.of(role, response.getPermList())))
         .fields(
@@ -96,10 +78,7 @@ public final class RoleCommand {
                         }));
   }
 
-  @Command(
-      name = "grant-permission",
-      description = "Lets a role read or write a range of keys.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "grant-permission", description = "Lets a role read or write a range of keys.")
   int grant(
       @Mixin Client client,
       @Parameters(index = "0", paramLabel = "ROLE") String role,
@@ -117,7 +96,8 @@ public final class RoleCommand {
     KeySpan span = permitted(range.span(key, end));
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .roleGrantPermission(
                 AuthRoleGrantPermissionRequest.newBuilder()
                     .setName(role)
@@ -135,10 +115,7 @@ public final class RoleCommand {
     return client.confirm(response, response.getHeader(), "Role " + role + " updated");
   }
 
-  @Command(
-      name = "revoke-permission",
-      description = "Takes a permission from a role.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "revoke-permission", description = "Takes a permission from a role.")
   int revoke(
       @Mixin Client client,
       @Parameters(index = "0", paramLabel = "ROLE") String role,
@@ -154,7 +131,8 @@ public final class RoleCommand {
     KeySpan span = permitted(range.span(key, end));
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .roleRevokePermission(
                 AuthRoleRevokePermissionRequest.newBuilder()
                     .setRole(role)
@@ -164,7 +142,7 @@ public final class RoleCommand {
     String revoked =
         span.end().isEmpty()
             ? "key " + key
-            : span.end().equals(OPEN_END)
+            : span.end().equals(KeySpan.ZERO)
                 ? "range [" + key + ", <open ended>"
                 : "range [" + key + ", " + ByteText.decode(span.end()) + ")";
     return client.confirm(
@@ -175,6 +153,6 @@ public final class RoleCommand {
 
   /** As in etcdctl, a permission for the empty key applies to the key with a single zero byte. */
   private static KeySpan permitted(KeySpan span) {
-    return span.key().isEmpty() ? new KeySpan(OPEN_END, span.end()) : span;
+    return span.key().isEmpty() ? new KeySpan(KeySpan.ZERO, span.end()) : span;
   }
 }

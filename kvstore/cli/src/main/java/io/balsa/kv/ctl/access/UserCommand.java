@@ -7,7 +7,6 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.ctl.output.Reply;
-import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
@@ -30,12 +29,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "user",
     description = "Manages users, their passwords and their roles.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class UserCommand {
 
-  @Command(name = "add", description = "Creates a user.", mixinStandardHelpOptions = true)
+  @Command(name = "add", description = "Creates a user.")
   int add(
       @Mixin Client client,
       @Parameters(paramLabel = "NAME[:PASSWORD]", description = "Asks for a missing password.")
@@ -70,7 +67,8 @@ public final class UserCommand {
     }
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .userAdd(
                 AuthUserAddRequest.newBuilder()
                     .setName(name)
@@ -87,10 +85,7 @@ public final class UserCommand {
         : new LineInput(client.in()).next().orElse("");
   }
 
-  @Command(
-      name = "passwd",
-      description = "Changes the password of a user.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "passwd", description = "Changes the password of a user.")
   int changePassword(
       @Mixin Client client,
       @Parameters(paramLabel = "USER") String user,
@@ -104,7 +99,8 @@ public final class UserCommand {
     String password = password(client, user, isInteractive);
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .userChangePassword(
                 AuthUserChangePasswordRequest.newBuilder()
                     .setName(user)
@@ -113,25 +109,20 @@ public final class UserCommand {
     return client.confirm(response, response.getHeader(), "Password updated");
   }
 
-  @Command(name = "delete", description = "Deletes a user.", mixinStandardHelpOptions = true)
+  @Command(name = "delete", description = "Deletes a user.")
   int delete(@Mixin Client client, @Parameters(paramLabel = "USER") String user) {
     var response =
-        client
-            .stub(AuthGrpc::newBlockingStub)
-            .userDelete(AuthUserDeleteRequest.newBuilder().setName(user).build());
+        client.store().auth().userDelete(AuthUserDeleteRequest.newBuilder().setName(user).build());
     return client.confirm(response, response.getHeader(), "User " + user + " deleted");
   }
 
-  @Command(name = "list", description = "Lists all users.", mixinStandardHelpOptions = true)
+  @Command(name = "list", description = "Lists all users.")
   int list(@Mixin Client client) {
-    var response =
-        client.stub(AuthGrpc::newBlockingStub).userList(AuthUserListRequest.getDefaultInstance());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .simple(text -> response.getUsersList().forEach(text::line))
-                .fields(text -> text.value("Users", quoted(response.getUsersList()))));
+    var response = client.store().auth().userList(AuthUserListRequest.getDefaultInstance());
+    client.print(
+        Reply.of(response, response.getHeader())
+            .simple(text -> response.getUsersList().forEach(text::line))
+            .fields(text -> text.value("Users", quoted(response.getUsersList()))));
     return 0;
   }
 
@@ -139,19 +130,14 @@ public final class UserCommand {
     return names.stream().map(QuotedText::quote).collect(Collectors.joining(" "));
   }
 
-  @Command(
-      name = "get",
-      description = "Shows the roles of a user.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "get", description = "Shows the roles of a user.")
   int get(
       @Mixin Client client,
       @Parameters(paramLabel = "USER") String user,
       @Option(names = "--detail", description = "Also show the permissions of the roles.")
           boolean isDetailed) {
     var response =
-        client
-            .stub(AuthGrpc::newBlockingStub)
-            .userGet(AuthUserGetRequest.newBuilder().setName(user).build());
+        client.store().auth().userGet(AuthUserGetRequest.newBuilder().setName(user).build());
     Printer printer = client.printer();
     if (!isDetailed) {
       String roles =
@@ -174,34 +160,30 @@ public final class UserCommand {
     return 0;
   }
 
-  @Command(
-      name = "grant-role",
-      description = "Gives a role to a user.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "grant-role", description = "Gives a role to a user.")
   int grantRole(
       @Mixin Client client,
       @Parameters(index = "0", paramLabel = "USER") String user,
       @Parameters(index = "1", paramLabel = "ROLE") String role) {
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .userGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
     return client.confirm(
         response, response.getHeader(), "Role " + role + " is granted to user " + user);
   }
 
-  @Command(
-      name = "revoke-role",
-      description = "Takes a role from a user.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "revoke-role", description = "Takes a role from a user.")
   int revokeRole(
       @Mixin Client client,
       @Parameters(index = "0", paramLabel = "USER") String user,
       @Parameters(index = "1", paramLabel = "ROLE") String role) {
     var response =
         client
-            .stub(AuthGrpc::newBlockingStub)
+            .store()
+            .auth()
             .userRevokeRole(
                 AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build());
     return client.confirm(

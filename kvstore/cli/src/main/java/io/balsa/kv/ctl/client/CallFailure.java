@@ -1,7 +1,10 @@
 package io.balsa.kv.ctl.client;
 
 import io.grpc.Status;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Describes failed calls and connections in one line. Stateless. */
 public final class CallFailure {
@@ -12,8 +15,7 @@ public final class CallFailure {
    */
   private record Explanation(String phrase, String text) {}
 
-  /** The start of descriptions that {@link Connector} has completed. */
-  static final String NOT_CONNECTED = "can't connect to ";
+  private static final String NOT_CONNECTED = "can't connect to ";
 
   private static final List<Explanation> EXPLANATIONS =
       List.of(
@@ -54,8 +56,22 @@ public final class CallFailure {
     return reason.contains(": ") ? reason : status.getCode() + ": " + reason;
   }
 
+  /** Combines the failures of all endpoints, and names each reason once. */
+  static Status notConnected(Map<String, Status> failures) {
+    Map<String, String> urls = new LinkedHashMap<>();
+    failures.forEach(
+        (url, status) -> urls.merge(reason(status), url, (some, next) -> some + ", " + next));
+    return Status.UNAVAILABLE.withDescription(
+        urls.entrySet().stream()
+            .map(same -> same.getValue() + ": " + same.getKey())
+            .collect(Collectors.joining("; ", NOT_CONNECTED, "")));
+  }
+
   /** Returns the cause of a failure without its status code. */
-  static String reason(Status status) {
+  private static String reason(Status status) {
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no response: is this the client port of a member?";
+    }
     String description = status.getDescription() == null ? "" : status.getDescription();
     String reason =
         status.getCause() == null ? description : rootMessage(status.getCause(), description);

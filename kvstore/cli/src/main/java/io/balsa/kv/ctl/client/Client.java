@@ -1,21 +1,14 @@
 package io.balsa.kv.ctl.client;
 
 import com.google.protobuf.Message;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.Reply;
-import io.balsa.kv.proto.ClusterGrpc;
-import io.balsa.kv.proto.MemberListRequest;
 import io.balsa.kv.proto.ResponseHeader;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.AbstractStub;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.lang.reflect.AnnotatedElement;
@@ -23,8 +16,8 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,17 +51,7 @@ public final class Client {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec command = CommandSpec.create();
 
-  private @Nullable Channel channel;
-
-  /** Starts the time limit of a call when the call starts. A deadline of the stub would start with the stub. */
-  private record TimeLimit(Duration timeout) implements ClientInterceptor {
-    @Override
-    public <Q, R> ClientCall<Q, R> interceptCall(
-        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      return next.newCall(
-          method, options.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS));
-    }
-  }
+  private @Nullable StoreClient store;
 
   /** Returns the output formats that the command supports. */
   public List<Printer.Format> formats() {
@@ -88,9 +71,13 @@ public final class Client {
     return new Printer(out(), format, isHex);
   }
 
+  public void print(Reply reply) {
+    printer().print(reply);
+  }
+
   /** Prints a response that the format "simple" shows as one line, and returns the exit code of success. */
   public int confirm(Message response, ResponseHeader header, String line) {
-    printer().print(Reply.of(response, header).line(line));
+    print(Reply.of(response, header).line(line));
     return 0;
   }
 
@@ -120,51 +107,65 @@ public final class Client {
     return Invocation.of(command);
   }
 
-  public Duration timeout() {
-    return timeout;
-  }
-
-  /** Returns a stub for calls of limited duration. */
-  public <S extends AbstractStub<S>> S stub(Function<Channel, S> service) {
-    return limited(stream(service));
-  }
-
-  private <S extends AbstractStub<S>> S limited(S stub) {
-    return stub.withInterceptors(new TimeLimit(timeout));
-  }
-
-  /** Returns a stub for streams and for calls that wait. */
-  public <S extends AbstractStub<S>> S stream(Function<Channel, S> service) {
-    if (channel == null) {
-      checkFormat();
-      ManagedChannel opened = connect(endpoint, endpoint.all());
-      channel = exitingWith(CtlException.NO_CONNECTION, () -> endpoint.authenticated(opened));
+  /** Returns the client of the cluster. The first call connects and logs in. */
+  public StoreClient store() {
+    if (store == null) {
+      StoreClient opened = connect(endpoint, endpoint.all());
+      store = exitingWith(CtlException.NO_CONNECTION, () -> logIn(opened));
     }
-    return service.apply(channel);
+    return store;
   }
 
-  /** Like {@link #stub}, but for the member at one of the {@link #endpoints}. */
-  public <S extends AbstractStub<S>> S stubAt(String url, Function<Channel, S> service) {
-    checkFormat();
-    return limited(service.apply(endpoint.authenticated(connect(endpoint, List.of(url)))));
+  /** Returns a new client of the member at one of the {@link #endpoints}. */
+  public StoreClient storeAt(String url) {
+    return logIn(connect(endpoint, List.of(url)));
   }
 
-  /** Call this method before the first request, so that a command with an unsupported format changes nothing. */
-  private void checkFormat() {
+  /** Returns a new client of another cluster. */
+  public StoreClient storeOf(Endpoint other) {
+    return logIn(connect(other, other.all()));
+  }
+
+  /**
+   * Connects before the first request. Its time limit then doesn't include the TLS handshake, which takes seconds in a new
+   * JVM on a slow machine, and a failure names the reason for each endpoint.
+   */
+  private StoreClient connect(Endpoint cluster, List<String> urls) {
     if (!formats().contains(format)) {
-      throw printer().unsupported();
+      throw printer().unsupported(); // Before the command changes anything.
+    }
+    StoreClient opened = cluster.open(urls, settings -> settings.timeout(timeout));
+    invocation().atEnd(opened::close);
+    try {
+      Map<String, Status> failures = opened.connect(timeout);
+      if (!failures.isEmpty()) {
+        throw CallFailure.notConnected(failures).asRuntimeException();
+      }
+      return opened;
+    } catch (InterruptedException e) {
+      throw interrupted();
     }
   }
 
-  private ManagedChannel connect(Endpoint cluster, List<String> urls) {
-    ManagedChannel opened = Connector.connect(cluster, urls, timeout);
-    invocation().atEnd(opened::shutdownNow);
-    return opened;
+  private static StoreClient logIn(StoreClient store) {
+    await(store.logIn());
+    return store;
   }
 
-  /** Opens a connection to another cluster. */
-  public Channel open(Endpoint other) {
-    return other.authenticated(connect(other, other.all()));
+  /** Waits for a call, and fails like a blocking stub. */
+  public static <T> T await(Future<T> call) {
+    try {
+      return call.get();
+    } catch (ExecutionException e) {
+      throw Status.fromThrowable(e).asRuntimeException();
+    } catch (InterruptedException e) {
+      throw interrupted();
+    }
+  }
+
+  private static StatusRuntimeException interrupted() {
+    Thread.currentThread().interrupt();
+    return Status.CANCELLED.withDescription("interrupted").asRuntimeException();
   }
 
   /** @param isCluster whether to return the URLs of all members instead of those that the user has set */
@@ -172,10 +173,7 @@ public final class Client {
     if (!isCluster) {
       return endpoint.all();
     }
-    return stub(ClusterGrpc::newBlockingStub)
-        .memberList(MemberListRequest.newBuilder().setLinearizable(true).build())
-        .getMembersList()
-        .stream()
+    return store().members().stream()
         .flatMap(member -> member.getClientURLsList().stream())
         .toList();
   }

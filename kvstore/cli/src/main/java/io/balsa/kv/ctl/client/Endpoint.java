@@ -1,21 +1,11 @@
 package io.balsa.kv.ctl.client;
 
-import io.balsa.kv.api.HostAndPort;
-import io.balsa.kv.api.KvError;
-import io.balsa.kv.client.MemberTarget;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreClientBuilder;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.proto.AuthGrpc;
-import io.balsa.kv.proto.AuthenticateRequest;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.MetadataUtils;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,7 +15,6 @@ import picocli.CommandLine.Option;
  * etcdctl's.
  */
 public final class Endpoint {
-  private static final long AUTHENTICATION_SECONDS = 10;
 
   @Option(
       names = "--endpoints",
@@ -68,26 +57,32 @@ public final class Endpoint {
     return connection.discover().orElse(endpoints).stream().map(String::strip).toList();
   }
 
-  /** Like {@link #connect(List)}, but with a single endpoint. */
-  public ManagedChannel connect(String endpoint) {
-    return connect(List.of(endpoint));
+  /** Creates a client of one member that doesn't retry, with the default timeout. */
+  public StoreClient open(String url) {
+    return open(List.of(url), StoreClientBuilder::withoutRetries);
   }
 
   /**
-   * Creates a channel, which connects at its first call to the first member that responds. As in etcdctl, an endpoint
-   * without a scheme uses TLS if an option for TLS is set.
+   * Creates a client, which connects at its first call. As in etcdctl, an endpoint without a scheme uses TLS if an option
+   * for TLS is set.
    *
    * @throws CtlException if an endpoint or the certificates are invalid
    */
-  public ManagedChannel connect(List<String> urls) {
+  StoreClient open(List<String> urls, UnaryOperator<StoreClientBuilder> settings) {
     List<Boolean> isTls = urls.stream().map(this::isTls).distinct().toList();
     if (isTls.size() != 1) {
       throw new CtlException("--endpoints: use either http or https for all members");
     }
-    NettyChannelBuilder channel =
-        NettyChannelBuilder.forTarget(MemberTarget.of(urls.stream().map(Endpoint::parse).toList()));
-    connection.configure(channel);
-    return (isTls.get(0) ? channel.sslContext(tls.context()) : channel.usePlaintext()).build();
+    StoreClientBuilder client = StoreClient.builder(urls).transport(connection::configure);
+    if (isTls.get(0)) {
+      client.tls(tls.context());
+    }
+    token.ifPresentOrElse(client::token, () -> user.ifPresent(login -> setUser(client, login)));
+    try {
+      return settings.apply(client).build();
+    } catch (IllegalArgumentException e) {
+      throw new CtlException("--endpoints: " + e.getMessage());
+    }
   }
 
   private boolean isTls(String url) {
@@ -95,54 +90,15 @@ public final class Endpoint {
         || (!url.startsWith("http://") && (tls.isUsed() || connection.requiresTls()));
   }
 
-  private static HostAndPort parse(String url) {
-    return HostAndPort.parse(url.replaceFirst("^https?://", "").replaceFirst("/$", ""))
-        .orElseThrow(
-            () ->
-                new CtlException(
-                    "--endpoints: '%s' isn't of the form http://host:port or https://host:port"
-                        .formatted(url)));
-  }
-
-  /** Returns a channel that adds the user's token to each call. */
-  public Channel authenticated(ManagedChannel channel) {
-    if (token.isPresent()) {
-      return withToken(channel, token.get());
+  private void setUser(StoreClientBuilder client, String login) {
+    int colon = login.indexOf(':');
+    if (password.isPresent()) {
+      client.user(login, password.get());
+    } else if (colon >= 0) {
+      client.user(login.substring(0, colon), login.substring(colon + 1));
+    } else {
+      String advice = "set ETCDCTL_PASSWORD, or use --user NAME:PASSWORD";
+      client.user(login, PasswordPrompt.ask("Password of " + login + ": ", advice));
     }
-    if (user.isEmpty()) {
-      return channel;
-    }
-    int colon = password.isPresent() ? -1 : user.get().indexOf(':');
-    String name = colon < 0 ? user.get() : user.get().substring(0, colon);
-    String secret =
-        colon < 0
-            ? password.orElseGet(
-                () ->
-                    PasswordPrompt.ask(
-                        "Password of " + name + ": ",
-                        "set ETCDCTL_PASSWORD, or use --user NAME:PASSWORD"))
-            : user.get().substring(colon + 1);
-    try {
-      return withToken(
-          channel,
-          AuthGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(AUTHENTICATION_SECONDS, TimeUnit.SECONDS)
-              .authenticate(
-                  AuthenticateRequest.newBuilder().setName(name).setPassword(secret).build())
-              .getToken());
-    } catch (StatusRuntimeException e) {
-      // Like etcdctl, ignores the user if the cluster doesn't need one.
-      if (KvError.AUTH_NOT_ENABLED.text().equals(e.getStatus().getDescription())) {
-        return channel;
-      }
-      throw e;
-    }
-  }
-
-  private static Channel withToken(ManagedChannel channel, String token) {
-    Metadata metadata = new Metadata();
-    metadata.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-    return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
   }
 }

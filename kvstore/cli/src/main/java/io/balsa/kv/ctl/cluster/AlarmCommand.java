@@ -14,22 +14,18 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "alarm",
     description = "Shows and ends alarms, such as that of a full store.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class AlarmCommand {
 
-  @Command(name = "list", description = "Lists all alarms.", mixinStandardHelpOptions = true)
+  @Command(name = "list", description = "Lists all alarms.")
   int list(@Mixin Client client) {
-    print(
-        client,
-        client.stub(MaintenanceGrpc::newBlockingStub).alarm(AlarmRequest.getDefaultInstance()));
+    print(client, client.store().maintenance().alarm(AlarmRequest.getDefaultInstance()));
     return 0;
   }
 
-  @Command(name = "disarm", description = "Ends all alarms.", mixinStandardHelpOptions = true)
+  @Command(name = "disarm", description = "Ends all alarms.")
   int disarm(@Mixin Client client) {
-    MaintenanceGrpc.MaintenanceBlockingStub members = client.stub(MaintenanceGrpc::newBlockingStub);
+    MaintenanceGrpc.MaintenanceBlockingStub members = client.store().maintenance();
     AlarmResponse.Builder ended = AlarmResponse.newBuilder();
     for (AlarmMember alarm : members.alarm(AlarmRequest.getDefaultInstance()).getAlarmsList()) {
       ended.addAllAlarms(
@@ -47,30 +43,28 @@ public final class AlarmCommand {
   }
 
   private static void print(Client client, AlarmResponse response) {
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .simple(
-                    text ->
-                        response
-                            .getAlarmsList()
-                            .forEach(
-                                alarm ->
-                                    text.line(
-                                        "memberID:%s alarm:%s"
-                                            .formatted(
-                                                Long.toUnsignedString(alarm.getMemberID()),
-                                                alarm.getAlarm()))))
-                .fields(
-                    text ->
-                        response
-                            .getAlarmsList()
-                            .forEach(
-                                alarm -> {
-                                  text.memberId("MemberID", alarm.getMemberID());
-                                  text.value("AlarmType", alarm.getAlarm());
-                                  text.emptyLine();
-                                })));
+    client.print(
+        Reply.of(response, response.getHeader())
+            .simple(
+                text ->
+                    response
+                        .getAlarmsList()
+                        .forEach(
+                            alarm ->
+                                text.line(
+                                    "memberID:%s alarm:%s"
+                                        .formatted(
+                                            Long.toUnsignedString(alarm.getMemberID()),
+                                            alarm.getAlarm()))))
+            .fields(
+                text ->
+                    response
+                        .getAlarmsList()
+                        .forEach(
+                            alarm -> {
+                              text.memberId("MemberID", alarm.getMemberID());
+                              text.value("AlarmType", alarm.getAlarm());
+                              text.emptyLine();
+                            })));
   }
 }

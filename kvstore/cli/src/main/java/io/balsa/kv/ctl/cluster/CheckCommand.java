@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl.cluster;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
@@ -8,10 +7,6 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DefragmentRequest;
-import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.MaintenanceGrpc;
-import io.balsa.kv.proto.RangeRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -24,8 +19,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "check",
     description = "Measures a cluster by writing keys, which it deletes afterwards.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class CheckCommand {
   private static final int PERF_KEY_BYTES = 256;
@@ -64,21 +57,14 @@ public final class CheckCommand {
     private boolean defragments;
 
     private void run(Client client, String prefix) {
-      KeySpan keys = KeySpan.ofPrefix(ByteString.copyFromUtf8(prefix));
+      KeySpan keys = KeySpan.ofPrefix(prefix);
       long revision =
-          client
-              .stub(KVGrpc::newBlockingStub)
-              .deleteRange(
-                  DeleteRangeRequest.newBuilder()
-                      .setKey(keys.key())
-                      .setRangeEnd(keys.end())
-                      .build())
-              .getHeader()
-              .getRevision();
+          client.store().kv().deleteRange(keys.delete().build()).getHeader().getRevision();
       if (compacts) {
         var unused =
             client
-                .stub(KVGrpc::newBlockingStub)
+                .store()
+                .kv()
                 .compact(
                     CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
         client.printer().line("Compacted with revision " + revision);
@@ -86,9 +72,7 @@ public final class CheckCommand {
       if (defragments) {
         for (String url : client.endpoints(false)) {
           var unused =
-              client
-                  .stubAt(url, MaintenanceGrpc::newBlockingStub)
-                  .defragment(DefragmentRequest.getDefaultInstance());
+              client.storeAt(url).maintenance().defragment(DefragmentRequest.getDefaultInstance());
           client.printer().line("Defragmented " + url);
         }
       }
@@ -97,8 +81,7 @@ public final class CheckCommand {
 
   @Command(
       name = "perf",
-      description = "Checks whether the cluster is fast enough for a number of writes per second.",
-      mixinStandardHelpOptions = true)
+      description = "Checks whether the cluster is fast enough for a number of writes per second.")
   int perf(
       @Mixin Client client,
       @Option(
@@ -167,18 +150,9 @@ public final class CheckCommand {
   }
 
   private static void requireUnused(Client client, String prefix) {
-    KeySpan keys = KeySpan.ofPrefix(ByteString.copyFromUtf8(prefix));
+    KeySpan keys = KeySpan.ofPrefix(prefix);
     boolean isUsed =
-        client
-                .stub(KVGrpc::newBlockingStub)
-                .range(
-                    RangeRequest.newBuilder()
-                        .setKey(keys.key())
-                        .setRangeEnd(keys.end())
-                        .setCountOnly(true)
-                        .build())
-                .getCount()
-            > 0;
+        client.store().kv().range(keys.range().setCountOnly(true).build()).getCount() > 0;
     if (isUsed) {
       throw new CtlException(
           CtlException.INVALID_INPUT,
@@ -199,8 +173,7 @@ public final class CheckCommand {
 
   @Command(
       name = "datascale",
-      description = "Measures how much memory a member needs for a number of keys.",
-      mixinStandardHelpOptions = true)
+      description = "Measures how much memory a member needs for a number of keys.")
   int datascale(
       @Mixin Client client,
       @Option(

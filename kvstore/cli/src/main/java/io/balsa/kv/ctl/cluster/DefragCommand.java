@@ -4,7 +4,6 @@ import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.DefragmentRequest;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.server.config.GoDuration;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -16,8 +15,7 @@ import picocli.CommandLine.Option;
 /** {@code balsactl defrag}. */
 @Command(
     name = "defrag",
-    description = "Reduces the disk space of the members at the endpoints, one after the other.",
-    mixinStandardHelpOptions = true)
+    description = "Reduces the disk space of the members at the endpoints, one after the other.")
 public final class DefragCommand implements Callable<Integer> {
   @Option(names = "--cluster", description = "Defragment all members of the cluster.")
   private boolean isCluster;
@@ -31,9 +29,7 @@ public final class DefragCommand implements Callable<Integer> {
       long start = System.nanoTime();
       try {
         var unused =
-            client
-                .stubAt(url, MaintenanceGrpc::newBlockingStub)
-                .defragment(DefragmentRequest.getDefaultInstance());
+            client.storeAt(url).maintenance().defragment(DefragmentRequest.getDefaultInstance());
         client
             .printer()
             .line("Finished defragmenting etcd member[%s]. took %s".formatted(url, since(start)));

@@ -4,7 +4,6 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.DowngradeRequest.DowngradeAction;
 import io.balsa.kv.proto.DowngradeResponse;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
@@ -14,25 +13,20 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "downgrade",
     description = "Prepares a cluster of etcd for an older version.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class DowngradeCommand {
 
-  @Command(
-      name = "validate",
-      description = "Checks whether a downgrade is possible.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "validate", description = "Checks whether a downgrade is possible.")
   int validate(@Mixin Client client, @Parameters(paramLabel = "VERSION") String version) {
     return run(client, DowngradeAction.VALIDATE, version);
   }
 
-  @Command(name = "enable", description = "Starts a downgrade.", mixinStandardHelpOptions = true)
+  @Command(name = "enable", description = "Starts a downgrade.")
   int enable(@Mixin Client client, @Parameters(paramLabel = "VERSION") String version) {
     return run(client, DowngradeAction.ENABLE, version);
   }
 
-  @Command(name = "cancel", description = "Cancels a downgrade.", mixinStandardHelpOptions = true)
+  @Command(name = "cancel", description = "Cancels a downgrade.")
   int cancel(@Mixin Client client) {
     return run(client, DowngradeAction.CANCEL, "");
   }
@@ -40,7 +34,8 @@ public final class DowngradeCommand {
   private static int run(Client client, DowngradeAction action, String version) {
     DowngradeResponse response =
         client
-            .stub(MaintenanceGrpc::newBlockingStub)
+            .store()
+            .maintenance()
             .downgrade(DowngradeRequest.newBuilder().setAction(action).setVersion(version).build());
     return client.confirm(
         response,

@@ -30,8 +30,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "endpoint",
     description = "Checks and compares the members at the endpoints.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 @OutputFormats({
   Printer.Format.simple,
@@ -41,10 +39,7 @@ import picocli.CommandLine.Option;
 })
 public final class EndpointCommand {
 
-  @Command(
-      name = "health",
-      description = "Checks whether each member serves requests.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "health", description = "Checks whether each member serves requests.")
   int health(
       @Mixin Client client,
       @Option(names = "--cluster", description = "Check all members of the cluster.")
@@ -81,10 +76,7 @@ public final class EndpointCommand {
     thread.start();
   }
 
-  @Command(
-      name = "status",
-      description = "Shows the state of each member.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "status", description = "Shows the state of each member.")
   int status(
       @Mixin Client client,
       @Option(names = "--cluster", description = "Show all members of the cluster.")
@@ -98,8 +90,7 @@ public final class EndpointCommand {
 
   @Command(
       name = "hashkv",
-      description = "Shows a checksum of all keys and their history on each member.",
-      mixinStandardHelpOptions = true)
+      description = "Shows a checksum of all keys and their history on each member.")
   int hashKv(
       @Mixin Client client,
       @Option(names = "--cluster", description = "Ask all members of the cluster.")
@@ -151,7 +142,7 @@ public final class EndpointCommand {
     Map<String, T> answers = new LinkedHashMap<>();
     for (String url : urls) {
       try {
-        answers.put(url, call.apply(client.stubAt(url, MaintenanceGrpc::newBlockingStub)));
+        answers.put(url, call.apply(client.storeAt(url).maintenance()));
       } catch (StatusRuntimeException e) {
         client
             .err()

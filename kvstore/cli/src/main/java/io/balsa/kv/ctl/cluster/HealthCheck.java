@@ -1,14 +1,12 @@
 package io.balsa.kv.ctl.cluster;
 
-import com.google.protobuf.ByteString;
+import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.TextTable;
 import io.balsa.kv.proto.AlarmRequest;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.MaintenanceGrpc;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.server.config.GoDuration;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -34,7 +32,7 @@ record HealthCheck(String url, Duration took, String error) {
   static Supplier<HealthCheck> prepare(Client client, String url) {
     long start = System.nanoTime();
     try {
-      KVGrpc.KVBlockingStub member = client.stubAt(url, KVGrpc::newBlockingStub);
+      StoreClient member = client.storeAt(url);
       read(member, true);
       return () -> check(url, member);
     } catch (StatusRuntimeException e) {
@@ -43,16 +41,13 @@ record HealthCheck(String url, Duration took, String error) {
     }
   }
 
-  private static HealthCheck check(String url, KVGrpc.KVBlockingStub member) {
+  private static HealthCheck check(String url, StoreClient member) {
     long start = System.nanoTime();
     try {
       read(member, false);
       Duration took = Duration.ofNanos(System.nanoTime() - start);
       String alarms =
-          MaintenanceGrpc.newBlockingStub(member.getChannel())
-              .alarm(AlarmRequest.getDefaultInstance())
-              .getAlarmsList()
-              .stream()
+          member.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList().stream()
               .map(alarm -> alarm.getAlarm() + " ")
               .collect(Collectors.joining());
       return new HealthCheck(url, took, alarms.isEmpty() ? "" : "Active Alarm(s): " + alarms);
@@ -68,14 +63,10 @@ record HealthCheck(String url, Duration took, String error) {
         CallFailure.describe(failure.getStatus()));
   }
 
-  private static void read(KVGrpc.KVBlockingStub member, boolean isSerializable) {
+  private static void read(StoreClient member, boolean isSerializable) {
     try {
       var unused =
-          member.range(
-              RangeRequest.newBuilder()
-                  .setKey(ByteString.copyFromUtf8("health"))
-                  .setSerializable(isSerializable)
-                  .build());
+          member.kv().range(KeySpan.of("health").range().setSerializable(isSerializable).build());
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.PERMISSION_DENIED) {
         throw e; // The member has checked the permission against the latest users and roles.

@@ -1,14 +1,12 @@
 package io.balsa.kv.ctl.cluster;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Ids;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
-import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
-import io.balsa.kv.proto.admin.AdminGrpc;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.Callable;
@@ -17,10 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code balsactl move-leader}. */
-@Command(
-    name = "move-leader",
-    description = "Transfers the leadership to another member.",
-    mixinStandardHelpOptions = true)
+@Command(name = "move-leader", description = "Transfers the leadership to another member.")
 public final class MoveLeaderCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MEMBER", description = "Id of the new leader.")
   private String member = "";
@@ -31,14 +26,10 @@ public final class MoveLeaderCommand implements Callable<Integer> {
   public Integer call() {
     MoveLeaderRequest request =
         MoveLeaderRequest.newBuilder().setTargetID(Ids.member(member)).build();
-    long leader =
-        client
-            .stub(MaintenanceGrpc::newBlockingStub)
-            .status(StatusRequest.getDefaultInstance())
-            .getLeader();
+    long leader = client.store().status().getLeader();
     MoveLeaderResponse response;
     try {
-      response = client.stub(AdminGrpc::newBlockingStub).moveLeader(request);
+      response = client.store().admin().moveLeader(request);
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
         throw e;
@@ -55,11 +46,10 @@ public final class MoveLeaderCommand implements Callable<Integer> {
   /** In a cluster of etcd, only the leader accepts the call. */
   private MoveLeaderResponse askLeader(MoveLeaderRequest request) {
     for (String url : client.endpoints(false)) {
-      MaintenanceGrpc.MaintenanceBlockingStub stub =
-          client.stubAt(url, MaintenanceGrpc::newBlockingStub);
-      StatusResponse status = stub.status(StatusRequest.getDefaultInstance());
+      StoreClient store = client.storeAt(url);
+      StatusResponse status = store.status();
       if (status.getLeader() == status.getHeader().getMemberId()) {
-        return stub.moveLeader(request);
+        return store.maintenance().moveLeader(request);
       }
     }
     throw new CtlException(

@@ -7,7 +7,6 @@ import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
-import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
 import io.grpc.Status;
@@ -23,7 +22,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "top",
     description = "Shows the state and the load of all members, until it is interrupted.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "LAG is the number of committed entries that a member hasn't applied yet. The times are the 99th"
@@ -78,9 +76,7 @@ public final class TopCommand implements Callable<Integer> {
 
   private ClusterStatusResponse status() {
     try {
-      return client
-          .stub(AdminGrpc::newBlockingStub)
-          .clusterStatus(ClusterStatusRequest.getDefaultInstance());
+      return client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
         throw new CtlException(

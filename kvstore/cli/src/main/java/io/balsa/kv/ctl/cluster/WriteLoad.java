@@ -50,7 +50,7 @@ final class WriteLoad {
    */
   void run(long keys, int perSecond, StopSignal stop) throws InterruptedException {
     Semaphore free = new Semaphore(requestsInFlight);
-    KVGrpc.KVFutureStub members = client.stream(KVGrpc::newFutureStub);
+    KVGrpc.KVFutureStub members = KVGrpc.newFutureStub(client.store().channel());
     long start = System.nanoTime();
     for (long i = 0; i < keys && !stop.isRequested(); i++) {
       if (perSecond > 0) {
@@ -62,7 +62,9 @@ final class WriteLoad {
       free.acquire();
       ByteString key = prefix.concat(ByteString.copyFromUtf8(Long.toString(i))).concat(padding);
       Futures.addCallback(
-          members.put(PutRequest.newBuilder().setKey(key).setValue(value).build()),
+          members
+              .withDeadlineAfter(MICROS_MAX, TimeUnit.MICROSECONDS)
+              .put(PutRequest.newBuilder().setKey(key).setValue(value).build()),
           new Measurement(free),
           MoreExecutors.directExecutor());
     }

@@ -11,7 +11,6 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "completion",
     description = "Prints a script that completes commands and options in a shell.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "  bash:  source <(balsactl completion bash)",

@@ -11,8 +11,7 @@ import picocli.CommandLine.Spec;
 /** {@code balsactl options}. */
 @Command(
     name = "options",
-    description = "Lists the options that all commands for a running cluster have.",
-    mixinStandardHelpOptions = true)
+    description = "Lists the options that all commands for a running cluster have.")
 public final class OptionsCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 

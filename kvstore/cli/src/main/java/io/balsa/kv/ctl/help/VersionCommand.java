@@ -8,10 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code balsactl version}. */
-@Command(
-    name = "version",
-    description = "Shows the version of balsactl and of etcd's API.",
-    mixinStandardHelpOptions = true)
+@Command(name = "version", description = "Shows the version of balsactl and of etcd's API.")
 public final class VersionCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 

@@ -2,7 +2,6 @@ package io.balsa.kv.ctl.keys;
 
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.proto.CompactionRequest;
-import io.balsa.kv.proto.KVGrpc;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -10,10 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code balsactl compaction}. */
-@Command(
-    name = "compaction",
-    description = "Deletes the history before a revision.",
-    mixinStandardHelpOptions = true)
+@Command(name = "compaction", description = "Deletes the history before a revision.")
 public final class CompactionCommand implements Callable<Integer> {
   @Parameters(paramLabel = "REVISION", description = "Oldest revision that remains readable.")
   private long revision;
@@ -29,7 +25,8 @@ public final class CompactionCommand implements Callable<Integer> {
   public Integer call() {
     var unused =
         client
-            .stub(KVGrpc::newBlockingStub)
+            .store()
+            .kv()
             .compact(
                 CompactionRequest.newBuilder()
                     .setRevision(revision)

@@ -40,10 +40,6 @@ final class DelArguments {
 
   DeleteRangeRequest request() {
     KeySpan span = RangeOptions.span(key, end, isPrefix, isFromKey);
-    return DeleteRangeRequest.newBuilder()
-        .setKey(span.key())
-        .setRangeEnd(span.end())
-        .setPrevKv(hasPrevious)
-        .build();
+    return span.delete().setPrevKv(hasPrevious).build();
   }
 }

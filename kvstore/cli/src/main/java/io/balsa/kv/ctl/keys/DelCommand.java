@@ -4,17 +4,13 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.proto.DeleteRangeRequest;
-import io.balsa.kv.proto.KVGrpc;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code balsactl del}. */
-@Command(
-    name = "del",
-    description = "Deletes a key, or a range of keys.",
-    mixinStandardHelpOptions = true)
+@Command(name = "del", description = "Deletes a key, or a range of keys.")
 public final class DelCommand implements Callable<Integer> {
   private static final Duration TIME_TO_INTERRUPT = Duration.ofSeconds(2);
 
@@ -32,7 +28,7 @@ public final class DelCommand implements Callable<Integer> {
               QuotedText.quote(request.getKey()), QuotedText.quote(request.getRangeEnd()));
       Pause.of(TIME_TO_INTERRUPT);
     }
-    client.printer().print(Replies.of(client.stub(KVGrpc::newBlockingStub).deleteRange(request)));
+    client.print(Replies.of(client.store().kv().deleteRange(request)));
     return 0;
   }
 }

@@ -2,13 +2,13 @@ package io.balsa.kv.ctl.keys;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.client.RangeScan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.MessageJson;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
-import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import java.util.ArrayList;
@@ -26,7 +26,6 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "diff",
     description = "Shows which keys differ between two revisions.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "Each line starts with + for a new key, - for a deleted key, or ~ for a changed value. The history"
@@ -34,6 +33,8 @@ import picocli.CommandLine.Parameters;
     })
 @OutputFormats({Printer.Format.simple, Printer.Format.json})
 public final class DiffCommand implements Callable<Integer> {
+  private static final int PAGE_KEYS = 1000;
+
   @Parameters(index = "0", paramLabel = "REVISION1", description = "Earlier revision.")
   private long from;
 
@@ -62,9 +63,8 @@ public final class DiffCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS,
           "REVISION1 must be positive and not later than REVISION2");
     }
-    KeySpan span = KeySpan.ofPrefix(ByteText.encode(prefix));
-    KeyIterator after = new KeyIterator(client, span, to, true);
-    List<Change> changes = compare(new KeyIterator(client, span, from, true), after);
+    RangeScan after = keysAt(to);
+    List<Change> changes = compare(keysAt(from), after);
     Printer printer = client.printer();
     StringBuilder text = new StringBuilder();
     changes.forEach(change -> text.append(describe(change, printer)).append('\n'));
@@ -82,8 +82,13 @@ public final class DiffCommand implements Callable<Integer> {
     return 0;
   }
 
+  private RangeScan keysAt(long revision) {
+    RangeRequest.Builder keys = KeySpan.ofPrefix(ByteText.encode(prefix)).range().setKeysOnly(true);
+    return client.store().scan(keys.setRevision(revision).setLimit(PAGE_KEYS).build());
+  }
+
   /** Merges the two ordered sequences of keys, and reads the values of those that differ. */
-  private List<Change> compare(KeyIterator before, KeyIterator after) {
+  private List<Change> compare(RangeScan before, RangeScan after) {
     List<Change> changes = new ArrayList<>();
     KeyValue old = nextOrNull(before);
     KeyValue current = nextOrNull(after);
@@ -111,7 +116,7 @@ public final class DiffCommand implements Callable<Integer> {
     return old != null && current != null && old.getModRevision() == current.getModRevision();
   }
 
-  private static @Nullable KeyValue nextOrNull(KeyIterator keys) {
+  private static @Nullable KeyValue nextOrNull(RangeScan keys) {
     return keys.hasNext() ? keys.next() : null;
   }
 
@@ -119,7 +124,8 @@ public final class DiffCommand implements Callable<Integer> {
     return key == null
         ? Optional.empty()
         : client
-            .stub(KVGrpc::newBlockingStub)
+            .store()
+            .kv()
             .range(RangeRequest.newBuilder().setKey(key.getKey()).setRevision(revision).build())
             .getKvsList()
             .stream()

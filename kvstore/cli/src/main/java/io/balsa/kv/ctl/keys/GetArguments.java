@@ -120,9 +120,7 @@ final class GetArguments {
     checkOrder("create", createRevisionMin, createRevisionMax);
     checkOrder("mod", modRevisionMin, modRevisionMax);
     KeySpan span = range.span(key, end);
-    return RangeRequest.newBuilder()
-        .setKey(span.key())
-        .setRangeEnd(span.end())
+    return span.range()
         .setRevision(Math.max(0, revision))
         .setLimit(limit)
         .setSortOrder(order.requested)

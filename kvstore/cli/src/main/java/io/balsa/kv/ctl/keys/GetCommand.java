@@ -3,7 +3,6 @@ package io.balsa.kv.ctl.keys;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Printer;
-import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RangeStreamResponse;
@@ -14,10 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code balsactl get}. */
-@Command(
-    name = "get",
-    description = "Shows a key, or a range of keys.",
-    mixinStandardHelpOptions = true)
+@Command(name = "get", description = "Shows a key, or a range of keys.")
 public final class GetCommand implements Callable<Integer> {
   @Mixin private GetArguments arguments = new GetArguments();
 
@@ -41,8 +37,8 @@ public final class GetCommand implements Callable<Integer> {
     }
     RangeResponse response =
         isStream
-            ? merge(client.stub(KVGrpc::newBlockingStub).rangeStream(request))
-            : client.stub(KVGrpc::newBlockingStub).range(request);
+            ? merge(client.store().kv().rangeStream(request))
+            : client.store().kv().range(request);
     printer.print(
         isValueOnly
             ? Replies.of(response)

@@ -3,9 +3,7 @@ package io.balsa.kv.ctl.keys;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.ctl.client.Client;
-import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -17,7 +15,6 @@ import java.util.List;
  */
 final class KeyFolder {
   private static final int PAGE_MAX = 256;
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final Client client;
   private final String separator;
@@ -73,9 +70,9 @@ final class KeyFolder {
           break;
         }
         entries.add(new Entry(found.getKey(), false, 1));
-        next = found.getKey().concat(ZERO);
+        next = found.getKey().concat(KeySpan.ZERO);
       }
-      if (next.equals(ZERO)) {
+      if (next.equals(KeySpan.ZERO)) {
         return new Listing(entries, 0); // No key can follow the last folder.
       }
     }
@@ -94,11 +91,10 @@ final class KeyFolder {
   private RangeResponse range(KeySpan span, int limit) {
     RangeResponse response =
         client
-            .stub(KVGrpc::newBlockingStub)
+            .store()
+            .kv()
             .range(
-                RangeRequest.newBuilder()
-                    .setKey(span.key())
-                    .setRangeEnd(span.end())
+                span.range()
                     .setRevision(revision)
                     .setLimit(limit)
                     .setCountOnly(limit == 0)

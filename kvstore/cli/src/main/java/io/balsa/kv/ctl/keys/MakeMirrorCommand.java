@@ -2,6 +2,8 @@ package io.balsa.kv.ctl.keys;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.client.RangeScan;
+import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.output.ByteText;
@@ -14,7 +16,6 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
-import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,6 @@ import picocli.CommandLine.Parameters;
     name = "make-mirror",
     description =
         "Copies keys to another cluster, and then each of their changes, until it is interrupted.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "Prints the number of copied changes every 30 seconds. To move a whole cluster with its history and"
@@ -39,6 +39,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class MakeMirrorCommand implements Callable<Integer> {
   private static final int REPORT_SECONDS = 30;
+  private static final int PAGE_KEYS = 50;
 
   /** Below the limit for requests, which is 1.5 MiB by default. */
   private static final int TXN_BYTES = 1 << 20;
@@ -119,7 +120,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS, "--dest-prefix and --no-dest-prefix exclude each other");
     }
-    KVGrpc.KVBlockingStub target = KVGrpc.newBlockingStub(client.open(endpoint()));
+    KVGrpc.KVBlockingStub target = client.storeOf(endpoint()).kv();
     reportRegularly();
     KeySpan span = KeySpan.ofPrefix(ByteText.encode(prefix));
     long next = revision > 1 ? revision : copyKeys(span, target) + 1;
@@ -156,7 +157,7 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
   /** Returns the revision of the copied keys. */
   private long copyKeys(KeySpan span, KVGrpc.KVBlockingStub target) {
-    KeyIterator keys = new KeyIterator(client, span, 0, false);
+    RangeScan keys = client.store().scan(span.range().setLimit(PAGE_KEYS).build());
     Batch batch = new Batch(target);
     while (keys.hasNext()) {
       batch.add(put(keys.next()));
@@ -167,16 +168,9 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
   private void follow(KeySpan span, long from, KVGrpc.KVBlockingStub target)
       throws InterruptedException {
-    WatchStream changes =
-        new WatchStream(
-            client,
-            WatchCreateRequest.newBuilder()
-                .setKey(span.key())
-                .setRangeEnd(span.end())
-                .setStartRevision(from)
-                .build());
+    WatchQueue changes = client.store().watchQueue(span.watch().setStartRevision(from).build());
     while (true) {
-      WatchResponse response = changes.next();
+      WatchResponse response = changes.take();
       if (response.getCanceled()) {
         throw new CtlException(
             response.getCompactRevision() > 0
@@ -236,10 +230,8 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
     void commit() {
       if (txn.getSuccessCount() > 0) {
-        var unused =
-            target
-                .withDeadlineAfter(client.timeout().toNanos(), TimeUnit.NANOSECONDS)
-                .txn(txn.build());
+        var unused = target.txn(txn.build());
+
         copied.addAndGet(txn.getSuccessCount());
         txn = TxnRequest.newBuilder();
         bytes = 0;

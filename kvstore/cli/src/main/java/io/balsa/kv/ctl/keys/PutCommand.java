@@ -1,7 +1,6 @@
 package io.balsa.kv.ctl.keys;
 
 import io.balsa.kv.ctl.client.Client;
-import io.balsa.kv.proto.KVGrpc;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -11,7 +10,6 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "put",
     description = "Writes a key.",
-    mixinStandardHelpOptions = true,
     footer = {"", "Write -- before a key or a value that starts with a hyphen."})
 public final class PutCommand implements Callable<Integer> {
   @Mixin private PutArguments arguments = new PutArguments();
@@ -19,10 +17,7 @@ public final class PutCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    client
-        .printer()
-        .print(
-            Replies.of(client.stub(KVGrpc::newBlockingStub).put(arguments.request(client.in()))));
+    client.print(Replies.of(client.store().kv().put(arguments.request(client.in()))));
     return 0;
   }
 }

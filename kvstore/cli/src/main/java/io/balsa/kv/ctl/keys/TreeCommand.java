@@ -20,8 +20,7 @@ import picocli.CommandLine.Parameters;
 /** {@code balsactl tree}. */
 @Command(
     name = "tree",
-    description = "Shows keys as folders, with the number of keys in each folder.",
-    mixinStandardHelpOptions = true)
+    description = "Shows keys as folders, with the number of keys in each folder.")
 @OutputFormats({Printer.Format.simple, Printer.Format.json})
 public final class TreeCommand implements Callable<Integer> {
   @Parameters(

@@ -3,7 +3,6 @@ package io.balsa.kv.ctl.keys;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.LineInput;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.TxnRequest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -17,7 +16,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "txn",
     description = "Executes a transaction, which it reads from the standard input.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "The input has three parts, and an empty line after each: comparisons, the operations if all"
@@ -52,7 +50,7 @@ public final class TxnCommand implements Callable<Integer> {
             .addAllSuccess(read(input, "success requests (get, put, del):", TxnText::operation))
             .addAllFailure(read(input, "failure requests (get, put, del):", TxnText::operation))
             .build();
-    client.printer().print(Replies.of(client.stub(KVGrpc::newBlockingStub).txn(request)));
+    client.print(Replies.of(client.store().kv().txn(request)));
     return 0;
   }
 

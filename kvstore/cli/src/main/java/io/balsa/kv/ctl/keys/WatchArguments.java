@@ -63,9 +63,7 @@ final class WatchArguments {
             isPrefix,
             false);
     return new Watch(
-        WatchCreateRequest.newBuilder()
-            .setKey(span.key())
-            .setRangeEnd(span.end())
+        span.watch()
             .setStartRevision(revision)
             .setPrevKv(hasPrevious)
             .setProgressNotify(hasProgress)

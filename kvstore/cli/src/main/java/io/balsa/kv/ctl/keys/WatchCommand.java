@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.keys;
 
+import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.LineInput;
@@ -23,7 +24,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "watch",
     description = "Shows the changes of a key or a range of keys, until it is interrupted.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "PROGRAM runs once for each change, with the variables ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,"
@@ -42,19 +42,26 @@ public final class WatchCommand implements Callable<Integer> {
 
   @Mixin private Client client = new Client();
 
+  /** Set when the interactive mode ends, and with it all of its watches. */
+  private volatile boolean hasEnded;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (isInteractive) {
-      readLines();
+      try {
+        readLines();
+      } finally {
+        hasEnded = true;
+      }
     } else {
       run(arguments.parse(client.originalArguments(), client.environment()));
     }
     throw new CtlException(CtlException.CANCELED, "the member has canceled the watch");
   }
 
-  private void readLines() throws IOException, InterruptedException {
+  private void readLines() throws IOException {
     LineInput input = new LineInput(client.in());
-    List<WatchStream> streams = new ArrayList<>();
+    List<WatchQueue> streams = new ArrayList<>();
     while (true) {
       String line =
           input
@@ -64,17 +71,13 @@ public final class WatchCommand implements Callable<Integer> {
       List<String> words = QuotedText.words(line);
       switch (words.isEmpty() ? "" : words.get(0)) {
         case "watch" -> start(words.subList(1, words.size()), streams);
-        case "progress" -> {
-          for (WatchStream stream : streams) {
-            stream.requestProgress();
-          }
-        }
+        case "progress" -> streams.forEach(WatchQueue::requestProgress);
         default -> client.err().println("invalid line '" + line + "': use watch or progress");
       }
     }
   }
 
-  private void start(List<String> words, List<WatchStream> streams) throws InterruptedException {
+  private void start(List<String> words, List<WatchQueue> streams) {
     WatchArguments parsed = new WatchArguments();
     try {
       var unused =
@@ -83,19 +86,21 @@ public final class WatchCommand implements Callable<Integer> {
       throw new CtlException(CtlException.INVALID_ARGUMENTS, String.valueOf(e.getMessage()));
     }
     WatchArguments.Watch watch = parsed.parse(words, client.environment());
-    WatchStream stream = new WatchStream(client, watch.request());
-    stream.connect();
+    WatchQueue stream = client.store().watchQueue(watch.request());
+
     streams.add(stream);
     Thread printing = new Thread(() -> print(stream, watch.program()), "watch");
     printing.setDaemon(true);
     printing.start();
   }
 
-  private void print(WatchStream stream, List<String> program) {
+  private void print(WatchQueue stream, List<String> program) {
     try {
       follow(stream, program);
     } catch (StatusRuntimeException e) {
-      client.err().println("the watch has ended: " + CallFailure.describe(e.getStatus()));
+      if (!hasEnded) {
+        client.err().println("the watch has ended: " + CallFailure.describe(e.getStatus()));
+      }
     } catch (IOException | CtlException e) {
       client.err().println(e.getMessage());
     } catch (InterruptedException e) {
@@ -104,15 +109,15 @@ public final class WatchCommand implements Callable<Integer> {
   }
 
   private void run(WatchArguments.Watch watch) throws IOException, InterruptedException {
-    follow(new WatchStream(client, watch.request()), watch.program());
+    follow(client.store().watchQueue(watch.request()), watch.program());
   }
 
   /** Prints responses until the member cancels the watch. */
-  private void follow(WatchStream stream, List<String> program)
+  private void follow(WatchQueue stream, List<String> program)
       throws IOException, InterruptedException {
     Printer printer = client.printer();
     while (true) {
-      WatchResponse response = stream.next();
+      WatchResponse response = stream.take();
       if (response.getCanceled()) {
         client.err().println("watch was canceled (" + reason(response) + ")");
       } else if (response.getEventsCount() == 0) {

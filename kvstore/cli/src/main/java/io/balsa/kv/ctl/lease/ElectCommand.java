@@ -22,8 +22,7 @@ import picocli.CommandLine.Parameters;
 /** {@code balsactl elect}. */
 @Command(
     name = "elect",
-    description = "Takes part in an election among clients, and leads until it is interrupted.",
-    mixinStandardHelpOptions = true)
+    description = "Takes part in an election among clients, and leads until it is interrupted.")
 public final class ElectCommand implements Callable<Integer> {
   private static final long TTL_SECONDS = 60;
 
@@ -64,19 +63,17 @@ public final class ElectCommand implements Callable<Integer> {
 
   private void observe(StopSignal stop) {
     try {
-      client.stream(ElectionGrpc::newBlockingStub)
+      ElectionGrpc.newBlockingStub(client.store().channel())
           .observe(LeaderRequest.newBuilder().setName(ByteText.encode(name)).build())
           .forEachRemaining(
               leader ->
-                  client
-                      .printer()
-                      .print(
-                          Replies.of(
-                              RangeResponse.newBuilder()
-                                  .setHeader(leader.getHeader())
-                                  .addKvs(leader.getKv())
-                                  .setCount(1)
-                                  .build())));
+                  client.print(
+                      Replies.of(
+                          RangeResponse.newBuilder()
+                              .setHeader(leader.getHeader())
+                              .addKvs(leader.getKv())
+                              .setCount(1)
+                              .build())));
     } catch (StatusRuntimeException e) {
       if (!stop.isRequested()) {
         throw e;
@@ -85,7 +82,7 @@ public final class ElectCommand implements Callable<Integer> {
   }
 
   private void campaign(Context running, StopSignal stop) throws Exception {
-    try (Session session = Session.start(client, TTL_SECONDS)) {
+    try (Session session = new Session(client, TTL_SECONDS)) {
       CampaignRequest request =
           CampaignRequest.newBuilder()
               .setName(ByteText.encode(name))
@@ -93,7 +90,8 @@ public final class ElectCommand implements Callable<Integer> {
               .setValue(ByteText.encode(value.orElseThrow()))
               .build();
       CampaignResponse won =
-          running.call(() -> client.stream(ElectionGrpc::newBlockingStub).campaign(request));
+          running.call(
+              () -> ElectionGrpc.newBlockingStub(client.store().channel()).campaign(request));
       session.printKey(won.getLeader().getKey());
       stop.expect();
       session.awaitStop(stop);

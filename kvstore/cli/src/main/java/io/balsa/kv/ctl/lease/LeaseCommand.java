@@ -11,7 +11,6 @@ import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.ctl.output.Reply;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
-import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseLeasesResponse;
@@ -20,7 +19,6 @@ import io.balsa.kv.proto.LeaseRevokeResponse;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.ResponseHeader;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -38,12 +36,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "lease",
     description = "Grants, renews and revokes leases. Keys of a lease are deleted when it ends.",
-    mixinStandardHelpOptions = true,
-    synopsisSubcommandLabel = "COMMAND",
     subcommands = HelpCommand.class)
 public final class LeaseCommand {
 
-  @Command(name = "grant", description = "Creates a lease.", mixinStandardHelpOptions = true)
+  @Command(name = "grant", description = "Creates a lease.")
   int grant(
       @Mixin Client client,
       @Parameters(
@@ -51,48 +47,35 @@ public final class LeaseCommand {
               description = "Seconds until the lease ends if it isn't renewed.")
           long ttl) {
     LeaseGrantResponse response =
-        client
-            .stub(LeaseGrpc::newBlockingStub)
-            .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttl).build());
+        client.store().leases().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(ttl).build());
     Map<String, Object> json = json(response.getHeader());
     json.put("ID", response.getID());
     json.put("TTL", response.getTTL());
     json.put("Error", response.getError());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .json(json)
-                .line(
-                    "lease %016x granted with TTL(%ds)"
-                        .formatted(response.getID(), response.getTTL()))
-                .fields(
-                    text -> {
-                      text.lease("ID", response.getID());
-                      text.value("TTL", response.getTTL());
-                    }));
+    client.print(
+        Reply.of(response, response.getHeader())
+            .json(json)
+            .line(
+                "lease %016x granted with TTL(%ds)".formatted(response.getID(), response.getTTL()))
+            .fields(
+                text -> {
+                  text.lease("ID", response.getID());
+                  text.value("TTL", response.getTTL());
+                }));
     return 0;
   }
 
-  @Command(
-      name = "revoke",
-      description = "Ends a lease, and deletes its keys.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "revoke", description = "Ends a lease, and deletes its keys.")
   int revoke(
       @Mixin Client client,
       @Parameters(paramLabel = "ID", description = "Id of the lease.") String id) {
     long lease = Ids.lease(id);
     LeaseRevokeResponse response =
-        client
-            .stub(LeaseGrpc::newBlockingStub)
-            .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+        client.store().leases().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
     return client.confirm(response, response.getHeader(), "lease %016x revoked".formatted(lease));
   }
 
-  @Command(
-      name = "timetolive",
-      description = "Shows the remaining time of a lease.",
-      mixinStandardHelpOptions = true)
+  @Command(name = "timetolive", description = "Shows the remaining time of a lease.")
   int timeToLive(
       @Mixin Client client,
       @Parameters(paramLabel = "ID", description = "Id of the lease.") String id,
@@ -101,8 +84,7 @@ public final class LeaseCommand {
         LeaseTimeToLiveRequest.newBuilder().setID(Ids.lease(id)).setKeys(hasKeys).build();
     LeaseTimeToLiveResponse response =
         Client.exitingWith(
-            CtlException.NO_CONNECTION,
-            () -> client.stub(LeaseGrpc::newBlockingStub).leaseTimeToLive(request));
+            CtlException.NO_CONNECTION, () -> client.store().leases().leaseTimeToLive(request));
     List<String> keys =
         response.getKeysList().stream()
             .map(key -> Base64.getEncoder().encodeToString(key.toByteArray()))
@@ -112,19 +94,17 @@ public final class LeaseCommand {
     json.put("ttl", response.getTTL());
     json.put("granted-ttl", response.getGrantedTTL());
     json.put("keys", keys.isEmpty() ? null : keys);
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .json(json)
-                .line(describe(response, hasKeys))
-                .fields(
-                    text -> {
-                      text.lease("ID", response.getID());
-                      text.value("TTL", response.getTTL());
-                      text.value("GrantedTTL", response.getGrantedTTL());
-                      response.getKeysList().forEach(key -> text.text("Key", key));
-                    }));
+    client.print(
+        Reply.of(response, response.getHeader())
+            .json(json)
+            .line(describe(response, hasKeys))
+            .fields(
+                text -> {
+                  text.lease("ID", response.getID());
+                  text.value("TTL", response.getTTL());
+                  text.value("GrantedTTL", response.getGrantedTTL());
+                  response.getKeysList().forEach(key -> text.text("Key", key));
+                }));
     return 0;
   }
 
@@ -139,43 +119,35 @@ public final class LeaseCommand {
         + (hasKeys ? ", attached keys([" + keys + "])" : "");
   }
 
-  @Command(name = "list", description = "Lists all leases.", mixinStandardHelpOptions = true)
+  @Command(name = "list", description = "Lists all leases.")
   int list(@Mixin Client client) {
     LeaseLeasesResponse response =
         Client.exitingWith(
             CtlException.NO_CONNECTION,
-            () ->
-                client
-                    .stub(LeaseGrpc::newBlockingStub)
-                    .leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+            () -> client.store().leases().leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
     Map<String, Object> json = json(response.getHeader());
     json.put(
         "leases",
         response.getLeasesList().stream().map(lease -> Map.of("id", lease.getID())).toList());
-    client
-        .printer()
-        .print(
-            Reply.of(response, response.getHeader())
-                .json(json)
-                .simple(
-                    text -> {
-                      text.line("found " + response.getLeasesCount() + " leases");
-                      response
-                          .getLeasesList()
-                          .forEach(lease -> text.line("%016x".formatted(lease.getID())));
-                    })
-                .fields(
-                    text ->
-                        response
-                            .getLeasesList()
-                            .forEach(lease -> text.lease("ID", lease.getID()))));
+    client.print(
+        Reply.of(response, response.getHeader())
+            .json(json)
+            .simple(
+                text -> {
+                  text.line("found " + response.getLeasesCount() + " leases");
+                  response
+                      .getLeasesList()
+                      .forEach(lease -> text.line("%016x".formatted(lease.getID())));
+                })
+            .fields(
+                text ->
+                    response.getLeasesList().forEach(lease -> text.lease("ID", lease.getID()))));
     return 0;
   }
 
   @Command(
       name = "keep-alive",
-      description = "Renews a lease until it is interrupted, or the lease ends.",
-      mixinStandardHelpOptions = true)
+      description = "Renews a lease until it is interrupted, or the lease ends.")
   int keepAlive(
       @Mixin Client client,
       @Parameters(paramLabel = "ID", description = "Id of the lease.") String id,
@@ -184,7 +156,9 @@ public final class LeaseCommand {
     long lease = Ids.lease(id);
     Printer printer = client.printer();
     while (true) {
-      LeaseKeepAliveResponse response = renew(client, lease);
+      LeaseKeepAliveResponse response =
+          Client.exitingWith(
+              CtlException.NO_CONNECTION, () -> Client.await(client.store().renewLease(lease)));
       if (response.getTTL() <= 0) {
         if (isOnce) {
           throw new CtlException(CtlException.NO_CONNECTION, KvError.LEASE_NOT_FOUND.text());
@@ -199,19 +173,6 @@ public final class LeaseCommand {
         return 0;
       }
       Pause.of(Duration.ofSeconds(response.getTTL()).dividedBy(3));
-    }
-  }
-
-  private static LeaseKeepAliveResponse renew(Client client, long lease)
-      throws InterruptedException {
-    try {
-      return LeaseRenewal.renew(client, lease);
-    } catch (StatusRuntimeException e) {
-      return Client.exitingWith(
-          CtlException.NO_CONNECTION,
-          () -> {
-            throw e;
-          });
     }
   }
 

@@ -22,7 +22,6 @@ import picocli.CommandLine.Parameters;
     name = "lock",
     description =
         "Waits for a lock, and holds it while a program runs, or until it is interrupted.",
-    mixinStandardHelpOptions = true,
     footer = {
       "",
       "The program runs with the variables ETCD_LOCK_KEY and ETCD_LOCK_REV, and its exit code is that of"
@@ -50,11 +49,11 @@ public final class LockCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     Context.CancellableContext waiting = Context.current().withCancellation();
     try (StopSignal stop = new StopSignal(() -> waiting.cancel(null));
-        Session session = Session.start(client, ttl)) {
+        Session session = new Session(client, ttl)) {
       LockResponse lock =
           waiting.call(
               () ->
-                  client.stream(LockGrpc::newBlockingStub)
+                  LockGrpc.newBlockingStub(client.store().channel())
                       .lock(
                           LockRequest.newBuilder()
                               .setName(ByteText.encode(name))

@@ -1,16 +1,15 @@
 package io.balsa.kv.ctl.migrate;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthStatusRequest;
 import io.balsa.kv.proto.AuthStatusResponse;
 import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
-import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseStatus;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Optional;
@@ -21,29 +20,30 @@ import java.util.stream.Collectors;
 
 /** The calls that are made to both clusters, to compare them. All methods block. */
 abstract class ClusterCalls implements AutoCloseable {
-  static final long CALL_SECONDS = 10;
 
   /** The checksum of a large history takes long. */
   private static final long HASH_MINUTES = 30;
 
-  private final Connection connection;
+  private final StoreClient member;
 
-  ClusterCalls(Connection connection) {
-    this.connection = connection;
+  ClusterCalls(StoreClient member) {
+    this.member = member;
   }
 
-  final Connection connection() {
-    return connection;
+  final StoreClient member() {
+    return member;
   }
 
   final HashKVResponse hash(long revision) {
-    return MaintenanceGrpc.newBlockingStub(connection.calls())
+    return member
+        .maintenance()
         .withDeadlineAfter(HASH_MINUTES, TimeUnit.MINUTES)
         .hashKV(HashKVRequest.newBuilder().setRevision(revision).build());
   }
 
   final Set<Long> leases() {
-    return leaseCalls()
+    return member
+        .leases()
         .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
         .getLeasesList()
         .stream()
@@ -54,15 +54,11 @@ abstract class ClusterCalls implements AutoCloseable {
   /** The granted TTL of a lease; empty if it has expired. */
   final Optional<Long> grantedTtl(long lease) {
     long ttl =
-        leaseCalls()
+        member
+            .leases()
             .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
             .getGrantedTTL();
     return ttl > 0 ? Optional.of(ttl) : Optional.empty();
-  }
-
-  private LeaseGrpc.LeaseBlockingStub leaseCalls() {
-    return LeaseGrpc.newBlockingStub(connection.calls())
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
   /**
@@ -70,9 +66,7 @@ abstract class ClusterCalls implements AutoCloseable {
    * users are assumed to have changed if there are any.
    */
   final String authVersion() {
-    AuthGrpc.AuthBlockingStub auth =
-        AuthGrpc.newBlockingStub(connection.calls())
-            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+    AuthGrpc.AuthBlockingStub auth = member.auth();
     try {
       AuthStatusResponse status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
       return status.getAuthRevision() + (status.getEnabled() ? " enabled" : " disabled");
@@ -88,6 +82,6 @@ abstract class ClusterCalls implements AutoCloseable {
 
   @Override
   public void close() {
-    connection.close();
+    member.close();
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.migrate;
 
-import io.balsa.kv.ctl.migrate.Connection.Connector;
+import io.balsa.kv.client.StoreClient;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 
 /**
  * Keeps a standby cluster up to date and promotes it. Connects again, to the next members, if a connection fails. May be
@@ -39,7 +40,7 @@ public final class Migration {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final Connector connector;
+  private final Function<String, StoreClient> connector;
   private final List<String> sources;
   private final List<String> standbys;
   private final PrintWriter out;
@@ -47,9 +48,16 @@ public final class Migration {
   /** Empty if writes are blocked without asking. */
   private Optional<Confirmation> confirmation = Optional.empty();
 
-  /** @param out receives one line for each event that is relevant for the operator */
+  /**
+   * @param connector creates a client of the member at a URL. The last revision must come from the member that has blocked
+   *     the writes, so the client must not change to another member
+   * @param out receives one line for each event that is relevant for the operator
+   */
   public Migration(
-      Connector connector, List<String> sources, List<String> standbys, PrintWriter out) {
+      Function<String, StoreClient> connector,
+      List<String> sources,
+      List<String> standbys,
+      PrintWriter out) {
     this.connector = connector;
     this.sources = List.copyOf(sources);
     this.standbys = List.copyOf(standbys);
@@ -112,17 +120,15 @@ public final class Migration {
   }
 
   /** @param refusal the reason why the cluster can't be promoted */
-  private void confirmPromotion(String source, String standby, StatusRuntimeException refusal)
-      throws IOException {
-    try (SourceCluster from = new SourceCluster(connector.connect(source));
-        StandbyCluster to = new StandbyCluster(connector.connect(standby))) {
-      if (!from.isBlocked()) {
-        throw refusal; // The migration hasn't promoted it, so it has other data.
-      }
-      long last = from.revision();
-      say("The standby cluster is already promoted and accepts writes after revision %d", last);
-      reportComparison(MigrationSession.compareAfterPromotion(from, to, last), last);
+  private void confirmPromotion(
+      SourceCluster from, StandbyCluster to, StatusRuntimeException refusal) throws IOException {
+
+    if (!from.isBlocked()) {
+      throw refusal; // The migration hasn't promoted it, so it has other data.
     }
+    long last = from.revision();
+    say("The standby cluster is already promoted and accepts writes after revision %d", last);
+    reportComparison(MigrationSession.compareAfterPromotion(from, to, last), last);
   }
 
   private void reportComparison(boolean isEqual, long revision) {
@@ -188,17 +194,12 @@ public final class Migration {
   }
 
   private void run(Task task) throws IOException, InterruptedException {
-    retry(
-        (source, standby) -> {
-          try (MigrationSession session = connect(source, standby)) {
-            task.run(session);
-          }
-        });
+    retry((source, standby) -> task.run(new MigrationSession(source, standby)));
   }
 
   @FunctionalInterface
   private interface Attempt {
-    void run(String source, String standby) throws IOException, InterruptedException;
+    void run(SourceCluster source, StandbyCluster standby) throws IOException, InterruptedException;
   }
 
   /** Repeats the attempt with the next members until no connection fails. */
@@ -206,8 +207,9 @@ public final class Migration {
     for (int number = 0; ; number++) {
       String source = sources.get(number % sources.size());
       String standby = standbys.get(number % standbys.size());
-      try {
-        attempt.run(source, standby);
+      try (SourceCluster from = new SourceCluster(connector.apply(source));
+          StandbyCluster to = new StandbyCluster(connector.apply(standby))) {
+        attempt.run(from, to);
         return;
       } catch (StatusRuntimeException e) {
         if (!RETRIED.contains(e.getStatus().getCode())) {
@@ -219,18 +221,6 @@ public final class Migration {
       }
       LockSupport.parkNanos(RETRY_NANOS);
     }
-  }
-
-  private MigrationSession connect(String source, String standby) throws IOException {
-    SourceCluster from = new SourceCluster(connector.connect(source));
-    StandbyCluster to;
-    try {
-      to = new StandbyCluster(connector.connect(standby));
-    } catch (RuntimeException e) {
-      from.close();
-      throw e;
-    }
-    return new MigrationSession(from, to);
   }
 
   private void say(String format, Object... values) {

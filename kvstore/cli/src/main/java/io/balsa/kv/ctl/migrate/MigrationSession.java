@@ -1,6 +1,8 @@
 package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -13,16 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Applies the changes of the source to the standby cluster, as long as the connections to both last. */
-final class MigrationSession implements AutoCloseable {
+final class MigrationSession {
   /** The size of a command; less than the default of {@code --max-request-bytes}. */
   private static final int BATCH_BYTES = 1 << 20;
 
   private static final Duration PROGRESS_PAUSE = Duration.ofMillis(200);
-  private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(5);
 
   private final SourceCluster source;
   private final StandbyCluster standby;
-  private final SourceWatch watch;
+  private final WatchQueue watch;
   private final RevisionAssembler revisions = new RevisionAssembler();
 
   /** The current revision of the standby cluster. */
@@ -34,24 +35,18 @@ final class MigrationSession implements AutoCloseable {
   /** The source's {@link ClusterCalls#authVersion} when the users were last compared; empty before that. */
   private String comparedAuth = "";
 
-  /** Starts to follow the source from the standby's revision. Closes the clusters if it fails. */
+  /** Starts to follow the source from the standby's revision. Closing the source ends the watch. */
   MigrationSession(SourceCluster source, StandbyCluster standby) throws IOException {
     this.source = source;
     this.standby = standby;
-    try {
-      this.applied = standby.follow(FollowedChanges.getDefaultInstance());
-      this.sourceRevision = source.revision();
-      if (applied > sourceRevision) {
-        throw new MigrationException(
-            "the standby cluster has revision %d, but the source only %d: they don't belong together"
-                .formatted(applied, sourceRevision));
-      }
-      this.watch = source.watch(applied + 1);
-    } catch (IOException | RuntimeException e) {
-      source.close();
-      standby.close();
-      throw e;
+    this.applied = standby.follow(FollowedChanges.getDefaultInstance());
+    this.sourceRevision = source.revision();
+    if (applied > sourceRevision) {
+      throw new MigrationException(
+          "the standby cluster has revision %d, but the source only %d: they don't belong together"
+              .formatted(applied, sourceRevision));
     }
+    this.watch = source.watch(applied + 1);
   }
 
   long applied() {
@@ -93,7 +88,7 @@ final class MigrationSession implements AutoCloseable {
 
   /** Checks that the source still has all revisions that the standby cluster needs. Applies nothing. */
   void checkStart() throws IOException, InterruptedException {
-    WatchResponse response = watch.poll(CREATION_TIMEOUT);
+    WatchResponse response = watch.poll(PROGRESS_PAUSE);
     while (response != null && response.getEventsCount() == 0) {
       checkWatch(response);
       response = watch.poll(PROGRESS_PAUSE);
@@ -186,7 +181,7 @@ final class MigrationSession implements AutoCloseable {
     try {
       return compare(theirs, standby.hash(revision), revision);
     } catch (StatusRuntimeException e) {
-      if (KvError.COMPACTED.text().equals(e.getStatus().getDescription())) {
+      if (StoreErrors.is(e, KvError.COMPACTED)) {
         return false; // The new clients have compacted the history already.
       }
       throw e;
@@ -214,12 +209,5 @@ final class MigrationSession implements AutoCloseable {
   /** Opens the standby cluster for writes. */
   void promote() throws IOException {
     apply(FollowedChanges.newBuilder().setPromoteAt(applied));
-  }
-
-  @Override
-  public void close() {
-    watch.close();
-    source.close();
-    standby.close();
   }
 }

@@ -1,50 +1,47 @@
 package io.balsa.kv.ctl.migrate;
 
-import com.google.protobuf.ByteString;
+import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.maintenance.bbolt.BboltFile;
 import io.balsa.kv.maintenance.etcd.EtcdDatabase;
 import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
-import io.balsa.kv.proto.KVGrpc;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.proto.command.FollowedAuth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
-import java.util.concurrent.TimeUnit;
 
 /** The cluster that is migrated: etcd, or another Balsa cluster. All methods block. */
 final class SourceCluster extends ClusterCalls {
-  private static final ByteString ANY_KEY = ByteString.copyFrom(new byte[1]);
 
-  SourceCluster(Connection connection) {
-    super(connection);
+  SourceCluster(StoreClient member) {
+    super(member);
   }
 
-  SourceWatch watch(long fromRevision) {
-    return new SourceWatch(connection().calls(), fromRevision);
+  /** Watches all keys. The source splits responses that exceed its request limit. */
+  WatchQueue watch(long fromRevision) {
+    return member()
+        .watchQueue(KeySpan.ALL.watch().setStartRevision(fromRevision).setFragment(true).build());
   }
 
   /** Returns the cluster's current revision. That of {@link #status} is lower if this member lags behind. */
   long revision() {
-    return KVGrpc.newBlockingStub(connection().calls())
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-        .range(RangeRequest.newBuilder().setKey(ANY_KEY).setCountOnly(true).build())
+    return member()
+        .kv()
+        .range(RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build())
         .getHeader()
         .getRevision();
   }
 
   StatusResponse status() {
-    return MaintenanceGrpc.newBlockingStub(connection().calls())
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-        .status(StatusRequest.getDefaultInstance());
+    return member().status();
   }
 
   /**
@@ -53,8 +50,8 @@ final class SourceCluster extends ClusterCalls {
    */
   long blockWrites() {
     var unused =
-        MaintenanceGrpc.newBlockingStub(connection().calls())
-            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+        member()
+            .maintenance()
             .alarm(
                 AlarmRequest.newBuilder()
                     .setAction(AlarmRequest.AlarmAction.ACTIVATE)
@@ -66,8 +63,8 @@ final class SourceCluster extends ClusterCalls {
 
   /** Whether {@link #blockWrites} was called before. */
   boolean isBlocked() {
-    return MaintenanceGrpc.newBlockingStub(connection().calls())
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+    return member()
+        .maintenance()
         .alarm(AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build())
         .getAlarmsList()
         .stream()
@@ -80,8 +77,7 @@ final class SourceCluster extends ClusterCalls {
     try {
       try (SnapshotDownload download = SnapshotDownload.to(file)) {
         Iterator<SnapshotResponse> chunks =
-            MaintenanceGrpc.newBlockingStub(connection().calls())
-                .snapshot(SnapshotRequest.getDefaultInstance());
+            member().maintenance().snapshot(SnapshotRequest.getDefaultInstance());
         while (chunks.hasNext()) {
           download.write(chunks.next().getBlob().asReadOnlyByteBuffer());
         }

@@ -1,6 +1,8 @@
 package io.balsa.kv.daemon.discovery;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.KeyValue;
@@ -8,10 +10,11 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.server.config.ClusterDiscovery;
+import io.balsa.kv.server.config.ClusterDiscovery.Self;
+import io.grpc.StatusRuntimeException;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -57,40 +60,59 @@ public record RegistryDiscovery(RegistrySettings settings, String token)
     PutRequest registration =
         PutRequest.newBuilder().setKey(ownKey).setValue(ByteString.copyFromUtf8(own)).build();
     int knownMembers = 0;
-    try (RegistryConnection registry = new RegistryConnection(settings)) {
+    int failures = 0;
+    try (StoreClient registry = settings.newClient()) {
       while (true) {
-        Optional<Registered> now = read(registry);
-        if (now.isEmpty()) {
-          pause();
-        } else if (!now.get().contains(ownKey)) {
-          rejectIfComplete(now.get());
-          var unused = registry.call(stub -> stub.put(registration));
-        } else if (now.get().isComplete()) {
-          return cluster(now.get().members(), self);
-        } else {
-          if (now.get().members().size() != knownMembers) {
-            knownMembers = now.get().members().size();
+        try {
+          Registered now = read(registry);
+          if (!now.contains(ownKey)) {
+            rejectIfComplete(now);
+            var unused = registry.kv().put(registration);
+            continue;
+          }
+          if (now.isComplete()) {
+            return cluster(now.members(), self);
+          }
+          if (now.members().size() != knownMembers) {
+            knownMembers = now.members().size();
             log.info(
                 "waiting for the other initial members: {} of {} are registered with the token {} at {}",
                 knownMembers,
-                now.get().size(),
+                now.size(),
                 token,
                 settings.endpoints());
           }
-          pause();
+        } catch (StatusRuntimeException e) {
+          failures++;
+          onFailure(e, failures);
         }
+        pause();
       }
     }
   }
 
-  /** Returns empty if the registry can't be reached now. */
-  private Optional<Registered> read(RegistryConnection registry) {
-    return registry
-        .call(stub -> size(stub.range(get("/_config/size"))))
-        .flatMap(
-            size ->
-                registry.call(
-                    stub -> new Registered(size, members(stub.range(allMembers()), size))));
+  /** Throws unless the failure is temporary. */
+  private void onFailure(StatusRuntimeException e, int count) {
+    switch (e.getStatus().getCode()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, CANCELLED, UNAUTHENTICATED -> {
+        if (Integer.bitCount(count) == 1) { // the 1st, 2nd, 4th, 8th … failure
+          log.warn(
+              "no response from --discovery-endpoints {}; retrying every second: {}",
+              settings.endpoints(),
+              e.getMessage());
+        }
+      }
+      default ->
+          throw new StartupException(
+              "the registry in --discovery-endpoints refused a request: " + e.getMessage(), e);
+    }
+  }
+
+  private Registered read(StoreClient registry) {
+    RangeRequest sizeKey = RangeRequest.newBuilder().setKey(key("/_config/size")).build();
+    RangeRequest memberKeys = KeySpan.ofPrefix(key("/members/")).range().build();
+    int size = size(registry.kv().range(sizeKey));
+    return new Registered(size, members(registry.kv().range(memberKeys), size));
   }
 
   private void rejectIfComplete(Registered registered) {
@@ -152,14 +174,6 @@ public record RegistryDiscovery(RegistrySettings settings, String token)
         .sorted(Comparator.comparingLong(KeyValue::getCreateRevision))
         .limit(size)
         .toList();
-  }
-
-  private RangeRequest get(String key) {
-    return RangeRequest.newBuilder().setKey(key(key)).build();
-  }
-
-  private RangeRequest allMembers() {
-    return get("/members/").toBuilder().setRangeEnd(key("/members0")).build();
   }
 
   private ByteString key(String name) {

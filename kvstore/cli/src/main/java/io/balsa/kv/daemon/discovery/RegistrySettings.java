@@ -1,6 +1,12 @@
 package io.balsa.kv.daemon.discovery;
 
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreClientBuilder;
+import io.balsa.kv.model.UsageException;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.balsa.raft.transport.netty.tls.TlsSettings;
+import io.netty.channel.ChannelOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +32,22 @@ public record RegistrySettings(
     @Override
     public String toString() {
       return user;
+    }
+  }
+
+  /** @throws UsageException if an endpoint or a certificate is invalid */
+  StoreClient newClient() {
+    int connectMillis = (int) connectTimeout.toMillis();
+    StoreClientBuilder client =
+        StoreClient.builder(endpoints)
+            .timeout(requestTimeout)
+            .transport(
+                channel -> channel.withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis));
+    login.ifPresent(given -> client.user(given.user, given.password));
+    try {
+      return (usesTls ? client.tls(ReloadingTls.load(tls).client()) : client).build();
+    } catch (InvalidConfigException | IllegalArgumentException e) {
+      throw new UsageException("--discovery-endpoints: " + e.getMessage());
     }
   }
 }

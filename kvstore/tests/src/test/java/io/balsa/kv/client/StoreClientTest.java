@@ -1,0 +1,130 @@
+package io.balsa.kv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.embedded.EmbeddedStore;
+import io.balsa.kv.proto.AuthEnableRequest;
+import io.balsa.kv.proto.AuthUserAddRequest;
+import io.balsa.kv.proto.AuthUserChangePasswordRequest;
+import io.balsa.kv.proto.AuthUserGrantRoleRequest;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.PutResponse;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The client over the network: failover, retries and tokens. */
+@Timeout(120)
+final class StoreClientTest {
+  private static final String DOWN = "127.0.0.1:1";
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  @AutoClose private final EmbeddedStore store = EmbeddedStore.start();
+  private final String up = store.endpoints().get(0).toString();
+
+  /** Receives requests, and doesn't tell what became of them. */
+  private static final class FailingMember extends KVGrpc.KVImplBase {
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> response) {
+      response.onError(Status.UNAVAILABLE.asException());
+    }
+
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
+      response.onError(Status.UNAVAILABLE.asException());
+    }
+  }
+
+  private static StoreClientBuilder client(String... endpoints) {
+    return StoreClient.builder(List.of(endpoints)).timeout(PATIENCE);
+  }
+
+  @Test
+  void writeThatWasNotSentContinuesOnNextMember() {
+    try (StoreClient retrying = client(DOWN, up).build();
+        StoreClient plain = client(DOWN, up).withoutRetries().build()) {
+      assertThat(retrying.put("k", "v").join()).isEqualTo(2);
+      assertThatThrownBy(() -> plain.put("k", "v").join())
+          .matches(failure -> !StoreErrors.isOutcomeUnknown(failure));
+    }
+  }
+
+  @Test
+  void readIsRepeatedButWriteWithUnknownOutcomeIsNot() throws Exception {
+    Server failing =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(new FailingMember())
+            .build()
+            .start();
+    StoreClientBuilder both = client("127.0.0.1:" + failing.getPort(), up);
+    try (StoreClient writer = both.build();
+        StoreClient reader = both.build()) {
+      assertThatThrownBy(() -> writer.put("k", "v").join()).matches(StoreErrors::isOutcomeUnknown);
+      assertThat(reader.get("k").join()).isEmpty();
+      assertThat(writer.put("k", "v").join()).as("the next write").isEqualTo(2);
+    } finally {
+      failing.shutdownNow();
+    }
+  }
+
+  @Test
+  void clientLogsInWheneverItsTokenIsInvalid() {
+    try (StoreClient root = client(up).user("root", "secret").build();
+        StoreClient guest = client(up).user("root", "wrong").build()) {
+      var auth = root.auth();
+      auth.userAdd(AuthUserAddRequest.newBuilder().setName("root").setPassword("secret").build());
+      auth.userGrantRole(
+          AuthUserGrantRoleRequest.newBuilder().setUser("root").setRole("root").build());
+      auth.authEnable(AuthEnableRequest.getDefaultInstance());
+      var revokeTokens =
+          AuthUserChangePasswordRequest.newBuilder().setName("root").setPassword("secret").build();
+
+      auth.userChangePassword(revokeTokens);
+      assertThat(root.put("k", "v").join()).isEqualTo(2);
+      auth.userChangePassword(revokeTokens);
+      assertThat(root.watch("k", 0, event -> {})).succeedsWithin(PATIENCE);
+      assertThatThrownBy(() -> guest.get("k").join())
+          .matches(failure -> StoreErrors.is(failure, KvError.AUTH_FAILED));
+    }
+  }
+
+  @Test
+  void watchSurvivesRestartAndEndsWithItsClient() throws Exception {
+    WatchQueue watch;
+    try (StoreClient client = client(up).build()) {
+      watch = client.watchQueue(KeySpan.ALL.watch().build());
+      store.stopMember(0);
+      store.startMember(0);
+      long revision = store.client().put("k", "v").join();
+
+      assertThat(watch.take().getEvents(0).getKv().getModRevision()).isEqualTo(revision);
+    }
+    assertThatThrownBy(watch::take).hasMessageContaining("the client is closed");
+  }
+
+  @Test
+  void scanReadsAllPagesAtOneRevision() {
+    StoreClient client = store.client();
+    List.of("a", "b", "c").forEach(key -> client.put(key, "v").join());
+
+    RangeScan scan = client.scan(KeySpan.ALL.range().setLimit(2).build());
+    client.delete("c").join();
+
+    assertThat(scan)
+        .toIterable()
+        .extracting(kv -> kv.getKey().toStringUtf8())
+        .containsExactly("a", "b", "c");
+  }
+}
