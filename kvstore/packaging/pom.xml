@@ -26,7 +26,7 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-      <scope>runtime</scope>
+      <scope>compile</scope>
     </dependency>
   </dependencies>
 
@@ -47,6 +47,14 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <!-- The training runs. The JVM accepts an archive only if its class path starts with that of the training run. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <outputDirectory>${dist}/lib</outputDirectory>
+        </configuration>
       </plugin>
       <!-- target/dist: what runs, without Maven. -->
       <plugin>
