@@ -2,7 +2,6 @@ package io.balsa.raft.model;
 
 import java.io.IOException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Reports a failed read or write, or corrupt data. The node stops unless the failure is {@link Retryable}. */
 public sealed class StorageException extends RaftException
@@ -26,7 +25,7 @@ public sealed class StorageException extends RaftException
   }
 
   /** Returns whether a lack of disk space, quota or file descriptors caused the failure. Needs English messages. */
-  public static boolean isShortage(@Nullable Throwable failure) {
+  public static boolean isShortage(Throwable failure) {
     for (Throwable at = failure; at != null; at = at.getCause()) {
       String message = String.valueOf(at.getMessage());
       if (at instanceof IOException && SHORTAGES.stream().anyMatch(message::contains)) {

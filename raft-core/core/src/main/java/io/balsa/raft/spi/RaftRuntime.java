@@ -11,6 +11,7 @@ import java.util.random.RandomGenerator;
  * production ({@code ThreadRuntime}), and deterministically in virtual time in tests (the test kit's
  * {@code ManualRuntime}). A runtime and the objects that it returns are thread-safe.
  */
+@SuppressWarnings("exports") // Applications don't need the annotations of Error Prone.
 public interface RaftRuntime {
   /** Returns the monotonic nanoseconds since the runtime was created. Never negative, so {@code <} compares times. */
   long nanoTime();
