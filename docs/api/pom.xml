@@ -108,6 +108,9 @@
                   </excludes>
                 </resource>
                 <resource>
+                  <directory>../../kvstore/api/src/main/java</directory>
+                </resource>
+                <resource>
                   <directory>../../kvstore/server/src/main/java</directory>
                   <includes>
                     <include>io/balsa/kv/embedded/</include>

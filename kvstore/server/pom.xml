@@ -245,6 +245,12 @@
           <artifactId>balsa-raft-testkit</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>io.balsa</groupId>
+          <artifactId>balsa-kv-engine</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>
