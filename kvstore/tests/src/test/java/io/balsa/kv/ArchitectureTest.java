@@ -52,6 +52,7 @@ final class ArchitectureTest {
           "lease",
           "lock",
           "admin",
+          "engine",
           "http",
           "server",
           "embedded",

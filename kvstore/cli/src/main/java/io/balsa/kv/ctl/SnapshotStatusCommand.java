@@ -6,6 +6,7 @@ import io.balsa.kv.maintenance.snapshot.SavedState;
 import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -58,8 +59,9 @@ final class SnapshotStatusCommand implements Callable<Integer> {
   private StateFiles.Summary summary(SavedState saved) throws IOException {
     Path parent = workDir.orElse(file.toAbsolutePath().getParent());
     Path unpacked = Files.createTempDirectory(parent, file.getFileName() + ".unpacked-");
-    try {
+    try (ThreadRuntime runtime = new ThreadRuntime()) {
       return saved.createState(
+          runtime,
           unpacked,
           JvmHeap.stateOfTool(),
           new ProgressLine(command.commandLine().getErr(), "verified"),

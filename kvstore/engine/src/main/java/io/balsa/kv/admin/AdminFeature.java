@@ -8,7 +8,6 @@ import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.watch.WatchFeature;
 import io.grpc.ServerServiceDefinition;
-import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,8 +25,8 @@ public final class AdminFeature implements Feature {
       LeaseFeature leases,
       long quotaBytes) {
     this.peers = peers;
-    ElectionHistory elections = new ElectionHistory(Clock.systemUTC());
-    context.replica().addListener(elections::onStatus);
+    ElectionHistory elections = new ElectionHistory(context.runtime()::currentTimeMillis);
+    context.node().addListener(elections::onStatus);
     this.report =
         new MemberReport(
             context,
@@ -38,7 +37,7 @@ public final class AdminFeature implements Feature {
         new AdminService(context, peers, new StatusCollector(context, peers, report::details));
   }
 
-  /** Returns the current details of this member. Throws an {@link IllegalStateException} while the member starts. */
+  /** Returns the current details of this member. */
   public MemberDetails details() {
     return report.details();
   }
@@ -50,14 +49,9 @@ public final class AdminFeature implements Feature {
 
   @Override
   public void start() {
-    report.start();
+
     peers.serve(PeerMethod.MOVE_LEADER, service::moveLeaderLocally);
     peers.serve(
         PeerMethod.DETAILS, (request, caller) -> CompletableFuture.completedFuture(details()));
-  }
-
-  @Override
-  public void close() {
-    report.close();
   }
 }

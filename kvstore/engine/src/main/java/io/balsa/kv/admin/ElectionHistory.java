@@ -3,26 +3,26 @@ package io.balsa.kv.admin;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.admin.ElectionResult;
 import io.balsa.raft.NodeStatus;
-import java.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The latest leaders that this member has seen since its start. Thread-safe. */
 final class ElectionHistory {
   private static final int RESULTS_MAX = 20;
 
-  private final Clock clock;
+  private final LongSupplier unixMillis;
 
   // Guarded by this.
   private final Deque<ElectionResult> results = new ArrayDeque<>();
 
-  ElectionHistory(Clock clock) {
-    this.clock = clock;
+  ElectionHistory(LongSupplier unixMillis) {
+    this.unixMillis = unixMillis;
   }
 
   synchronized void onStatus(NodeStatus status) {
@@ -34,7 +34,7 @@ final class ElectionHistory {
         ElectionResult.newBuilder()
             .setTerm(status.term())
             .setLeader(MemberId.of(status.leader().get()).value())
-            .setUnixMs(clock.millis())
+            .setUnixMs(unixMillis.getAsLong())
             .build());
     if (results.size() > RESULTS_MAX) {
       results.removeLast();

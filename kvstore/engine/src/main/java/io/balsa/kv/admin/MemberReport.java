@@ -1,24 +1,21 @@
 package io.balsa.kv.admin;
 
-import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import java.util.function.IntSupplier;
 
 /** Measures this member, and reports its details. Thread-safe. */
-final class MemberReport implements AutoCloseable {
+final class MemberReport {
   private final MemberContext member;
   private final CallTimers timers;
   private final ElectionHistory elections;
   private final Counts counts;
-  private final long startedMillis = System.currentTimeMillis();
-  private final ScheduledExecutorService sampling = DaemonThreads.scheduler("kv-activity");
+  private final long startedMillis;
 
   /**
    * The numbers that other features count.
@@ -34,15 +31,10 @@ final class MemberReport implements AutoCloseable {
     this.timers = timers;
     this.elections = elections;
     this.counts = counts;
+    this.startedMillis = member.runtime().currentTimeMillis();
+    member.timers().repeat(Duration.ofSeconds(CallTimer.SAMPLE_SECONDS), timers::sample);
   }
 
-  void start() {
-    var unused =
-        sampling.scheduleAtFixedRate(
-            timers::sample, CallTimer.SAMPLE_SECONDS, CallTimer.SAMPLE_SECONDS, TimeUnit.SECONDS);
-  }
-
-  /** @throws IllegalStateException while the member starts */
   MemberDetails details() {
     NodeStatus node = member.replica().status();
     KvStateMachine state = member.state();
@@ -79,10 +71,5 @@ final class MemberReport implements AutoCloseable {
       case PRE_CANDIDATE, CANDIDATE -> MemberDetails.Role.CANDIDATE;
       case LEADER -> MemberDetails.Role.LEADER;
     };
-  }
-
-  @Override
-  public void close() {
-    sampling.shutdownNow();
   }
 }

@@ -46,7 +46,7 @@ final class StatusCollector {
 
   /** Returns the status without a header. Cancelling the future doesn't affect other callers. */
   synchronized CompletableFuture<ClusterStatusResponse> status() {
-    long now = System.nanoTime();
+    long now = context.runtime().nanoTime();
     if (latest == null || (latest.isDone() && now - startNanos > REUSE_NANOS)) {
       startNanos = now;
       latest = collect();

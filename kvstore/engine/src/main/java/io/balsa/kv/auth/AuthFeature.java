@@ -6,19 +6,19 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import io.grpc.ServerServiceDefinition;
-import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
 
 /** The Auth service, tokens, passwords, and the interceptor that authenticates calls. Thread-safe. */
 public final class AuthFeature implements Feature {
-  private final Passwords passwords;
+
   private final Tokens tokens;
   private final AuthInterceptor interceptor;
   private final AuthService service;
 
   public AuthFeature(MemberContext context, AuthConfig config) {
     KvStateMachine state = context.state();
-    this.passwords = new Passwords(config.bcryptCost());
+    Passwords passwords = new Passwords(context.runtime(), config.bcryptCost());
     this.tokens = tokens(context, config);
     this.interceptor =
         new AuthInterceptor(state::auth, tokens, context.router(), config.certificateUsers());
@@ -34,13 +34,15 @@ public final class AuthFeature implements Feature {
 
   private static Tokens tokens(MemberContext context, AuthConfig config) {
     if (config.jwt().isPresent()) {
-      return new JwtTokens(config.jwt().get(), Clock.systemUTC());
+      return new JwtTokens(
+          config.jwt().get(), () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()));
     }
     return new SimpleTokens(
         context.router(),
         () -> context.replica().status().appliedIndex(),
         config.tokenTtl(),
-        System::nanoTime);
+        context.runtime()::nanoTime,
+        context.runtime()::secureRandom);
   }
 
   /** The interceptor for all client services. */
@@ -51,10 +53,5 @@ public final class AuthFeature implements Feature {
   @Override
   public List<ServerServiceDefinition> services() {
     return List.of(service.bindService());
-  }
-
-  @Override
-  public void close() {
-    passwords.close();
   }
 }

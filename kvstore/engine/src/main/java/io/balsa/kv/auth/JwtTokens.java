@@ -9,8 +9,8 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.auth.AuthState;
 import java.text.ParseException;
-import java.time.Clock;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Date;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -34,12 +34,12 @@ public final class JwtTokens implements Tokens {
   private static final int CACHE_MAX = 10_000;
 
   private final JwtConfig config;
-  private final Clock clock;
+  private final InstantSource clock;
   private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
   private record Verified(Caller caller, Instant expiresAt) {}
 
-  public JwtTokens(JwtConfig config, Clock clock) {
+  public JwtTokens(JwtConfig config, InstantSource clock) {
     this.config = config;
     this.clock = clock;
   }

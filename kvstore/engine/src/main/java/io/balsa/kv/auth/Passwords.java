@@ -4,12 +4,10 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.DaemonThreads;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -17,24 +15,22 @@ import java.util.function.Supplier;
  * Hashes and verifies passwords with bcrypt. A hash takes about 50 ms. Therefore a separate thread pool computes the
  * hashes, on at most half of the processors. Thread-safe.
  */
-public final class Passwords implements AutoCloseable {
+public final class Passwords {
   private static final int QUEUE_MAX = 1024;
 
   private static final BCrypt.Version VERSION = BCrypt.Version.VERSION_2A;
 
   private final int cost;
-  private final ThreadPoolExecutor executor;
+  private final Pool pool;
 
   /** The hash for unknown users, so that the response time doesn't reveal which users exist. */
   private final byte[] dummyHash;
 
   /** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
-  public Passwords(int cost) {
+  public Passwords(RaftRuntime runtime, int cost) {
     this.cost = cost;
     int threadCount = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.executor =
-        DaemonThreads.pool(
-            DaemonThreads.named("kv-password"), threadCount, new ArrayBlockingQueue<>(QUEUE_MAX));
+    this.pool = runtime.pool("kv-password", threadCount);
     this.dummyHash = newDummyHash(cost);
   }
 
@@ -85,17 +81,8 @@ public final class Passwords implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> run(Supplier<T> task) {
-    try {
-      return CompletableFuture.supplyAsync(task, executor);
-    } catch (RejectedExecutionException e) {
-      KvError error = executor.isShutdown() ? KvError.SERVER_STOPPED : KvError.TOO_MANY_REQUESTS;
-      return CompletableFuture.failedFuture(error.exception());
-    }
-  }
-
-  /** Rejects new tasks and returns immediately; queued tasks still complete. */
-  @Override
-  public void close() {
-    executor.shutdown();
+    return pool.waiting() < QUEUE_MAX
+        ? CompletableFuture.supplyAsync(task, pool)
+        : CompletableFuture.failedFuture(KvError.TOO_MANY_REQUESTS.exception());
   }
 }

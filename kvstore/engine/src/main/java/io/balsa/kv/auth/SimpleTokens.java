@@ -12,13 +12,14 @@ import io.balsa.kv.state.auth.AuthState;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 
 /** Random tokens. Every member stores the sessions of all tokens in memory. Thread-safe. */
 public final class SimpleTokens implements Tokens {
@@ -43,7 +44,7 @@ public final class SimpleTokens implements Tokens {
   private final LongSupplier appliedIndex;
   private final long ttlNanos;
   private final LongSupplier nanoClock;
-  private final SecureRandom random = new SecureRandom();
+  private final Supplier<RandomGenerator> secureRandom;
   private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
 
   /** Expired sessions aren't removed before this time. */
@@ -64,7 +65,12 @@ public final class SimpleTokens implements Tokens {
    *     applied index isn't suitable, because it advances before {@link #onIssued} is called
    */
   public SimpleTokens(
-      RequestRouter router, LongSupplier appliedIndex, Duration ttl, LongSupplier nanoClock) {
+      RequestRouter router,
+      LongSupplier appliedIndex,
+      Duration ttl,
+      LongSupplier nanoClock,
+      Supplier<RandomGenerator> secureRandom) {
+    this.secureRandom = secureRandom;
     this.router = router;
     this.appliedIndex = appliedIndex;
     this.ttlNanos = ttl.toNanos();
@@ -75,7 +81,7 @@ public final class SimpleTokens implements Tokens {
   @Override
   public CompletableFuture<String> issue(Caller caller) {
     byte[] bytes = new byte[SECRET_BYTES];
-    random.nextBytes(bytes);
+    secureRandom.get().nextBytes(bytes);
     String secret = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     TokenIssue issue =
         TokenIssue.newBuilder()

@@ -1,5 +1,7 @@
 package io.balsa.kv.lease;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
@@ -8,6 +10,8 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.Replica;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.request.TryAgainException;
 import io.balsa.raft.model.NodeId;
 import io.grpc.Status;
 import java.time.Duration;
@@ -29,17 +33,15 @@ final class LeaderForwarder {
 
   private final PeerCalls peers;
   private final Replica replica;
-  private final LeaseThread thread;
-  private final Duration timeout;
+  private final RequestRouter router;
 
   /** The forwarded calls in flight, with the members that they were sent to. */
   private final Map<CompletableFuture<?>, NodeId> inFlight = new ConcurrentHashMap<>();
 
-  LeaderForwarder(PeerCalls peers, Replica replica, LeaseThread thread, Duration timeout) {
+  LeaderForwarder(PeerCalls peers, RequestRouter router) {
     this.peers = peers;
-    this.replica = replica;
-    this.thread = thread;
-    this.timeout = timeout;
+    this.replica = router.replica();
+    this.router = router;
   }
 
   /** Answers forwarded calls. They aren't forwarded again, because members may disagree about the leader. */
@@ -48,23 +50,29 @@ final class LeaderForwarder {
     peers.serve(
         method,
         (request, caller) ->
-            local
-                .handle(request, caller)
-                .exceptionallyCompose(
-                    failure ->
-                        CompletableFuture.failedFuture(
-                            isTransient(failure) ? KvError.LEADER_CHANGED.exception() : failure)));
+            ifTransient(
+                local.handle(request, caller),
+                () -> failedFuture(KvError.LEADER_CHANGED.exception())));
   }
 
   /** @param local runs the call on this member; fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead */
   <Q extends Message, R extends Message> CompletableFuture<R> call(
       PeerMethod<Q, R> method, PeerCalls.Handler<Q, R> local, Q request, @Nullable Caller caller) {
-    Attempt<R> attempt =
-        new Attempt<>(
-            () -> local.handle(request, caller),
-            leader -> peers.call(leader, method, request, caller, timeout));
-    attempt.start();
-    return attempt.result;
+    Supplier<CompletableFuture<R>> remote =
+        () -> forward(leader -> peers.call(leader, method, request, caller, router.timeout()));
+    return router.retrying(RETRY_DELAY, () -> ifTransient(local.handle(request, caller), remote));
+  }
+
+  private <R> CompletableFuture<R> forward(Function<NodeId, CompletableFuture<R>> send) {
+    NodeId leader = replica.leader().orElse(null);
+    if (leader == null || leader.equals(replica.status().self())) {
+      return failedFuture(new TryAgainException(KvError.NO_LEADER));
+    }
+    CompletableFuture<R> call = send.apply(leader);
+    inFlight.put(call, leader);
+    abandonIfDeposed(call, leader); // The leader may have changed before the call was registered.
+    var unused = call.whenComplete((value, failure) -> inFlight.remove(call));
+    return ifTransient(call, () -> failedFuture(new TryAgainException(KvError.TIMEOUT)));
   }
 
   /** Repeats the calls that wait for a former leader, which may be unreachable. Must be called after each leader change. */
@@ -78,55 +86,9 @@ final class LeaderForwarder {
     }
   }
 
-  private final class Attempt<T> {
-    private final CompletableFuture<T> result = new CompletableFuture<>();
-    private final Supplier<CompletableFuture<T>> local;
-    private final Function<NodeId, CompletableFuture<T>> remote;
-    private final long startNanos = System.nanoTime();
-
-    Attempt(Supplier<CompletableFuture<T>> local, Function<NodeId, CompletableFuture<T>> remote) {
-      this.local = local;
-      this.remote = remote;
-    }
-
-    void start() {
-      completeFrom(local.get(), this::forward);
-    }
-
-    private void forward() {
-      NodeId leader = replica.leader().orElse(null);
-      if (leader == null || leader.equals(replica.status().self())) {
-        retry(KvError.NO_LEADER);
-        return;
-      }
-      CompletableFuture<T> call = remote.apply(leader);
-      inFlight.put(call, leader);
-      abandonIfDeposed(call, leader); // The leader may have changed before the call was registered.
-      var unused = call.whenComplete((value, failure) -> inFlight.remove(call));
-      completeFrom(call, () -> retry(KvError.TIMEOUT));
-    }
-
-    private void completeFrom(CompletableFuture<T> call, Runnable onTransientFailure) {
-      var unused =
-          call.whenComplete(
-              (value, failure) -> {
-                if (failure == null) {
-                  result.complete(value);
-                } else if (isTransient(failure)) {
-                  onTransientFailure.run();
-                } else {
-                  result.completeExceptionally(failure);
-                }
-              });
-    }
-
-    private void retry(KvError errorAtTimeout) {
-      if (System.nanoTime() - startNanos >= timeout.toNanos()) {
-        result.completeExceptionally(errorAtTimeout.exception());
-      } else if (!thread.schedule(RETRY_DELAY, this::start)) {
-        result.completeExceptionally(KvError.SERVER_STOPPED.exception());
-      }
-    }
+  private static <R> CompletableFuture<R> ifTransient(
+      CompletableFuture<R> call, Supplier<CompletableFuture<R>> fallback) {
+    return call.exceptionallyCompose(failure -> isTransient(failure) ? fallback.get() : call);
   }
 
   private static boolean isTransient(Throwable failure) {

@@ -6,7 +6,6 @@ import java.time.Duration;
  * The lease settings. Immutable.
  *
  * @param electionTimeout Raft's election timeout; each new leader extends all leases by this time
- * @param requestTimeout how long a member retries a request while no leader is available
  * @param tick the interval at which the leader checks for expired leases
  * @param expiryBatchMax the maximum number of expired leases that one log entry revokes
  * @param expiryPause how long the leader waits before it retries a failed revocation of expired leases
@@ -15,7 +14,6 @@ import java.time.Duration;
  */
 public record LeaseConfig(
     Duration electionTimeout,
-    Duration requestTimeout,
     Duration tick,
     int expiryBatchMax,
     Duration expiryPause,
@@ -27,7 +25,6 @@ public record LeaseConfig(
 
   public LeaseConfig {
     positive(electionTimeout, "electionTimeout");
-    positive(requestTimeout, "requestTimeout");
     positive(tick, "tick");
     positive(expiryPause, "expiryPause");
     positive(checkpointInterval, "checkpointInterval");
@@ -40,7 +37,6 @@ public record LeaseConfig(
   public static LeaseConfig of(Duration electionTimeout) {
     return new LeaseConfig(
         electionTimeout,
-        Duration.ofSeconds(5).plus(electionTimeout.multipliedBy(2)),
         Duration.ofMillis(250),
         500,
         Duration.ofMillis(500),

@@ -6,6 +6,9 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.Replica;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,18 +17,21 @@ import org.jspecify.annotations.Nullable;
 /** The Lease service, and the expiry of leases while this member leads. Thread-safe. */
 public final class LeaseFeature implements Feature {
   private final LeaseConfig config;
-  private final LeaseThread thread = new LeaseThread();
+  private final Lane lane;
   private final Lessor lessor;
   private final LeaseService service;
 
   public LeaseFeature(MemberContext context, PeerCalls peers) {
     this.config = LeaseConfig.of(context.electionTimeout());
+    RaftRuntime runtime = context.runtime();
+    this.lane = runtime.lane("lessor");
     this.lessor =
-        new Lessor(context.replica(), context.state().leases(), config, System::nanoTime, thread);
+        new Lessor(
+            Replica.of(context.node()), context.state().leases(), config, runtime::nanoTime, lane);
     LeaseLimit limit = new LeaseLimit(context.state().leases(), context.memory().leases());
     context.state().addListener(lessor);
     context.state().addListener(limit);
-    context.replica().addListener(lessor::onStatus);
+    context.node().addListener(lessor::onStatus);
     this.service =
         new LeaseService(
             new LeaseService.Parts(
@@ -34,13 +40,13 @@ public final class LeaseFeature implements Feature {
                 context.state().leases(),
                 () -> context.state().events().currentRevision(),
                 peers,
-                thread,
+                runtime.random(),
                 context.scheduler(),
                 context.memory().responses(),
                 limit,
                 context.state()::auth),
             config);
-    context.replica().addListener(status -> service.onLeaderChange());
+    context.node().addListener(status -> service.onLeaderChange());
   }
 
   /** Grants a lease on behalf of a user. Called by other services of this member, such as the Lock service. */
@@ -62,7 +68,7 @@ public final class LeaseFeature implements Feature {
   @Override
   public void start() {
     service.servePeers();
-    thread.startTicking(lessor, config.tick());
+    lane.repeat(config.tick(), lessor::tick);
   }
 
   @Override
@@ -72,6 +78,6 @@ public final class LeaseFeature implements Feature {
 
   @Override
   public void close() {
-    thread.close();
+    lane.shutdown();
   }
 }

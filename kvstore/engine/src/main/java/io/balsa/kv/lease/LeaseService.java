@@ -39,10 +39,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +63,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final LeaseLimit limit;
   private final Supplier<AuthState> auth;
   private final LeaderForwarder forwarder;
+  private final RandomGenerator random;
   private final Set<KeepAliveStream> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
@@ -72,7 +73,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseView leases,
       LongSupplier currentRevision,
       PeerCalls peers,
-      LeaseThread thread,
+      RandomGenerator random,
       Scheduler reads,
       MemoryBudget responses,
       LeaseLimit limit,
@@ -88,9 +89,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     this.responses = parts.responses();
     this.limit = parts.limit();
     this.auth = parts.auth();
-    this.forwarder =
-        new LeaderForwarder(
-            parts.peers(), router.replica(), parts.thread(), config.requestTimeout());
+    this.forwarder = new LeaderForwarder(parts.peers(), router);
+    this.random = parts.random();
   }
 
   /** Answers the calls that other members forward to this one. The node must be open. */
@@ -122,7 +122,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     LeaseGrantRequest.Builder grant =
         request.toBuilder().setTTL(Math.max(request.getTTL(), config.ttlSecondsMin()));
     if (isIdGenerated) {
-      grant.setID(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+      grant.setID(random.nextLong(1, Long.MAX_VALUE));
     }
     KvCommand.Builder command = KvCommand.newBuilder().setLeaseGrant(grant);
     if (caller != null) {

@@ -17,6 +17,7 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -57,6 +58,11 @@ public final class LocalKvClient {
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
     return txn(KvCommand.newBuilder().setTxn(request));
+  }
+
+  /** See {@link RequestRouter#pause}. */
+  CompletableFuture<Void> pause(Duration delay) {
+    return parts.router().pause(delay);
   }
 
   CompletableFuture<TxnResponse> txn(KvCommand.Builder command) {

@@ -6,10 +6,9 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.watch.WatchHub;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +26,7 @@ final class LockQueueCall<T> {
   /** The TTL of the lease that is granted if the client specifies no lease, as in etcd. This lease is never renewed. */
   private static final long SESSION_TTL_SECONDS = 60;
 
-  private static final Executor RETRY =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /*
    * Calls with the same lease share a key, and each of them has a claim on it. The state machine
@@ -228,7 +226,9 @@ final class LockQueueCall<T> {
         .exceptionallyCompose(
             failure ->
                 is(KvError.NOT_PROPOSED, failure) || is(KvError.TOO_MANY_REQUESTS, failure)
-                    ? CompletableFuture.runAsync(() -> {}, RETRY)
+                    ? queue
+                        .kv()
+                        .pause(RETRY_PAUSE)
                         .thenCompose(paused -> leave(ticket, releasesIfLast))
                     : CompletableFuture.failedFuture(failure));
   }

@@ -1,7 +1,6 @@
 package io.balsa.kv.maintenance;
 
 import com.google.protobuf.Empty;
-import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
@@ -15,24 +14,24 @@ import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's state hashes with those of the other members at regular intervals, on a separate thread. If a
+ * Compares this member's state hashes with those of the other members at regular intervals. If a
  * majority agrees on a different state, this member's data is damaged. The member must then stop, and its next start
  * replaces the data ({@code SelfRepair}).
  */
-public final class ConsistencyChecker implements AutoCloseable {
+public final class ConsistencyChecker {
   private static final Logger log = LoggerFactory.getLogger(ConsistencyChecker.class);
 
   public static final Duration PAUSE = Duration.ofSeconds(10);
@@ -46,13 +45,16 @@ public final class ConsistencyChecker implements AutoCloseable {
   private final BiConsumer<MemberId, Duration> roundTrips;
   private final RequestRouter router;
   private final CompletableFuture<Void> outvoted = new CompletableFuture<>();
-  private final ScheduledExecutorService thread = DaemonThreads.scheduler("kv-consistency");
+  private final RaftRuntime runtime;
+  private final Lane timers;
 
   private volatile boolean isAlarmRaised;
 
   /** @param roundTrips receives the round-trip time of each successful request to another member */
   ConsistencyChecker(
       MemberContext context, PeerCalls peers, BiConsumer<MemberId, Duration> roundTrips) {
+    this.runtime = context.runtime();
+    this.timers = context.timers();
     this.self = context.self();
     this.state = context.state();
     this.members = context.members();
@@ -66,10 +68,19 @@ public final class ConsistencyChecker implements AutoCloseable {
                 StateHashes.newBuilder().putAllHashes(state.stateHashes()).build()));
   }
 
-  public void start(Duration pause) {
+  /** Compares after each pause, until the member stops. */
+  void start(Duration pause) {
     var unused =
-        thread.scheduleWithFixedDelay(
-            this::compareOrLog, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+        CompletableFuture.completedFuture(null)
+            .thenComposeAsync(paused -> compare(), task -> timers.schedule(pause, task))
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure != null) {
+                    log.error(
+                        "failed to compare state hashes; retrying at the next interval", failure);
+                  }
+                  start(pause);
+                });
   }
 
   /** Fails with a {@link DataCorruptionException} when a majority agrees on a state that differs from this member's. */
@@ -77,15 +88,7 @@ public final class ConsistencyChecker implements AutoCloseable {
     return outvoted;
   }
 
-  private void compareOrLog() {
-    try {
-      compare();
-    } catch (RuntimeException e) {
-      log.error("failed to compare state hashes; retrying at the next interval", e);
-    }
-  }
-
-  private void compare() {
+  private CompletableFuture<Void> compare() {
     List<Member> voters =
         members.members().stream().filter(member -> !member.getIsLearner()).toList();
     List<CompletableFuture<StateHashes>> requests =
@@ -93,8 +96,14 @@ public final class ConsistencyChecker implements AutoCloseable {
             .filter(voter -> voter.getID() != self.value())
             .map(voter -> request(new MemberId(voter.getID())))
             .toList();
+    return CompletableFuture.allOf(requests.toArray(CompletableFuture[]::new))
+        .exceptionally(unanswered -> null)
+        .thenRunAsync(() -> judge(voters, requests), timers);
+  }
+
+  private void judge(List<Member> voters, List<CompletableFuture<StateHashes>> answers) {
     List<Map<Long, Long>> stateHashes = new ArrayList<>();
-    for (CompletableFuture<StateHashes> answer : requests) {
+    for (CompletableFuture<StateHashes> answer : answers) {
       try {
         stateHashes.add(answer.join().getHashesMap());
       } catch (CompletionException e) {
@@ -108,7 +117,7 @@ public final class ConsistencyChecker implements AutoCloseable {
   }
 
   private CompletableFuture<StateHashes> request(MemberId peer) {
-    long startNanos = System.nanoTime();
+    long startNanos = runtime.nanoTime();
     return peers
         .call(
             peer.toNodeId(),
@@ -118,7 +127,7 @@ public final class ConsistencyChecker implements AutoCloseable {
             RESPONSE_TIMEOUT)
         .thenApply(
             hashes -> {
-              roundTrips.accept(peer, Duration.ofNanos(System.nanoTime() - startNanos));
+              roundTrips.accept(peer, Duration.ofNanos(runtime.nanoTime() - startNanos));
               return hashes;
             });
   }
@@ -161,10 +170,5 @@ public final class ConsistencyChecker implements AutoCloseable {
                       failure);
                   return null;
                 });
-  }
-
-  @Override
-  public void close() {
-    thread.shutdownNow();
   }
 }

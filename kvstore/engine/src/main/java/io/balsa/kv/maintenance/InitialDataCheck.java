@@ -6,6 +6,7 @@ import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.MemberDirectory;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.rpc.Scheduler;
@@ -70,19 +71,18 @@ public final class InitialDataCheck {
 
   /**
    * Blocks until the other members have responded, half a minute at most. Members that don't respond are ignored. The
-   * transport must be running, and the node must not be open yet, so that damaged data never reaches other members.
+   * transport must be running, and the node must not have started yet, so that damaged data never reaches other members.
    *
    * @throws DataCorruptionException if a majority agrees on data that differs from this member's
    * @throws StartupException if it is unknown which data is correct
    */
-  public static void run(MemberContext member, PeerCalls peers) {
+  public static void run(MemberContext member, MemberDirectory known, PeerCalls peers) {
     log.info("comparing all data with the other members before serving requests");
     HashKv own = member.state().hashKv(0);
     if (own.hashRevision() <= FIRST_REVISION) {
       return;
     }
-    List<Member> voters =
-        member.members().members().stream().filter(other -> !other.getIsLearner()).toList();
+    List<Member> voters = known.members().stream().filter(other -> !other.getIsLearner()).toList();
     Map<String, HashKVResponse> others = hashes(member, peers, voters, own.hashRevision());
     String details =
         "revision "
@@ -121,7 +121,7 @@ public final class InitialDataCheck {
     requests.forEach(
         (id, request) -> {
           try {
-            hashes.put(id, request.join());
+            hashes.put(id, member.runtime().join(request));
           } catch (CompletionException e) {
             log.info(
                 "skipping member {} in the data comparison: {}", id, String.valueOf(e.getCause()));

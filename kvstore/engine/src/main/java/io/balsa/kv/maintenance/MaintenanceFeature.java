@@ -79,8 +79,7 @@ public final class MaintenanceFeature implements Feature {
 
   @Override
   public void close() {
-    try (service;
-        checker) {
+    try (service) {
       quota.close();
     }
   }

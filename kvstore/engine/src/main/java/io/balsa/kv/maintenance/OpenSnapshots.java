@@ -24,7 +24,7 @@ final class OpenSnapshots {
   private final LongSupplier nanoTime;
   private final Set<OpenSnapshot> open = new LinkedHashSet<>(); // Guarded by this.
 
-  /** @param nanoTime a clock such as {@link System#nanoTime} */
+  /** @param nanoTime a monotonic clock */
   OpenSnapshots(int openMax, LongSupplier nanoTime) {
     this.openMax = openMax;
     this.nanoTime = nanoTime;

@@ -2,7 +2,6 @@ package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
-import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.AlarmType;
@@ -13,11 +12,11 @@ import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Alarm;
-import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Enforces the storage quota of this member. Checks each command before it is proposed, and rejects the command if it
  * would exceed the quota. Also raises the NOSPACE alarm, which makes every member reject commands that need space.
  *
- * <p>Thread-safe. {@link #refusal} is fast; measuring and reclaiming space run on two separate threads.
+ * <p>Thread-safe. {@link #refusal} is fast; measuring and reclaiming space run on two separate lanes.
  */
 public final class QuotaEnforcer implements AutoCloseable {
   /*
@@ -52,7 +51,7 @@ public final class QuotaEnforcer implements AutoCloseable {
   /** The maximum number of copies of a value on disk: two in the log (WAL and file) and two in state files. */
   private static final int COPIES_MAX = 4;
 
-  private static final long RECLAIM_RETRY_SECONDS = 10;
+  private static final Duration RECLAIM_RETRY = Duration.ofSeconds(10);
 
   private static final Logger LOG = LoggerFactory.getLogger(QuotaEnforcer.class);
 
@@ -62,7 +61,7 @@ public final class QuotaEnforcer implements AutoCloseable {
   private final QuotaConfig config;
   private final FreeDiskSpace disk;
   private final PrefixTraffic traffic;
-  private final ScheduledExecutorService measuring = DaemonThreads.scheduler("kv-space");
+  private final Lane measuring;
   private final SpaceReclaimer reclaimer;
 
   private volatile long measuredBytes;
@@ -75,7 +74,7 @@ public final class QuotaEnforcer implements AutoCloseable {
 
   private final AtomicBoolean isUpdatingAlarm = new AtomicBoolean();
 
-  // The following fields are confined to the measuring thread.
+  // The following fields are confined to the measuring lane.
 
   /** The compacted revision for which space was last reclaimed. */
   private long lastReclaimed = Long.MIN_VALUE;
@@ -87,6 +86,7 @@ public final class QuotaEnforcer implements AutoCloseable {
   private @Nullable CompletableFuture<Void> removal;
 
   public QuotaEnforcer(
+      RaftRuntime runtime,
       KvStateMachine state,
       RequestRouter router,
       MemberId self,
@@ -99,30 +99,15 @@ public final class QuotaEnforcer implements AutoCloseable {
     this.router = router;
     this.self = self;
     this.config = config;
-    this.reclaimer = new SpaceReclaimer(state);
+    this.reclaimer = new SpaceReclaimer(runtime, state);
+    this.measuring = runtime.lane("kv-space");
     this.measuredBytes = state.dbSize();
     this.headroomBytes = disk.headroomBytes();
   }
 
-  /** Starts the measurements. Call once, after the Raft node is open, because alarms are replicated through Raft. */
+  /** Starts the measurements. Call once, after the Raft node has started, because alarms are replicated through Raft. */
   public void start() {
-    long pauseNanos = config.measurementInterval().toNanos();
-    var unused =
-        measuring.scheduleWithFixedDelay(
-            this::measureOrLog, pauseNanos, pauseNanos, TimeUnit.NANOSECONDS);
-  }
-
-  private void measureOrLog() {
-    try {
-      measure();
-    } catch (NodeStoppedException e) {
-      measuring.shutdown();
-    } catch (RuntimeException e) {
-      LOG.error(
-          "failed to measure the size of the store; retrying in {} ms",
-          config.measurementInterval().toMillis(),
-          e);
-    }
+    measuring.repeat(config.measurementInterval(), this::measure);
   }
 
   /** Returns the error to reject a command with, or empty to admit it. */
@@ -206,26 +191,20 @@ public final class QuotaEnforcer implements AutoCloseable {
       var unused =
           reclaimer
               .reclaim()
-              .exceptionally(
-                  failure -> {
-                    retryReclaim(failure);
-                    return null;
-                  });
+              .whenCompleteAsync((done, failure) -> retryIfFailed(failure), measuring);
     }
   }
 
   /** Retries a failed reclaim after a pause. The reclaim itself needs free space, which may be available by then. */
-  private void retryReclaim(Throwable failure) {
-    if (measuring.isShutdown()) {
+  private void retryIfFailed(@Nullable Throwable failure) {
+    if (failure == null) {
       return;
     }
     LOG.warn(
         "can't reclaim disk space: {}; retrying in {} s",
         KvException.unwrap(failure).getMessage(),
-        RECLAIM_RETRY_SECONDS);
-    var unused =
-        measuring.schedule(
-            () -> lastReclaimed = Long.MIN_VALUE, RECLAIM_RETRY_SECONDS, TimeUnit.SECONDS);
+        RECLAIM_RETRY.toSeconds());
+    measuring.schedule(RECLAIM_RETRY, () -> lastReclaimed = Long.MIN_VALUE);
   }
 
   private Optional<Alarm> ownAlarm() {
@@ -275,10 +254,9 @@ public final class QuotaEnforcer implements AutoCloseable {
     return config.quotaBytes();
   }
 
-  /** Stops the measurements without blocking. A reclaim in progress ends when the store is closed. */
+  /** Stops the measurements, and waits for the one in progress. Reclaims end when the store is closed. */
   @Override
   public void close() {
-    measuring.shutdownNow();
-    reclaimer.close();
+    measuring.close();
   }
 }

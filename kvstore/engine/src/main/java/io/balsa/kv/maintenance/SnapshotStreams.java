@@ -30,10 +30,11 @@ final class SnapshotStreams implements AutoCloseable {
   /** One more thread than snapshots, so that a further request is refused at once. */
   private final Scheduler threads;
 
-  private final OpenSnapshots snapshots = new OpenSnapshots(OPEN_MAX, System::nanoTime);
+  private final OpenSnapshots snapshots;
 
   SnapshotStreams(RaftRuntime runtime, KvStateMachine state, MemberDirectory members) {
     this.threads = Scheduler.ofThreads(runtime, "kv-snapshot", OPEN_MAX + 1);
+    this.snapshots = new OpenSnapshots(OPEN_MAX, runtime::nanoTime);
     this.members = members;
     this.state = state;
   }

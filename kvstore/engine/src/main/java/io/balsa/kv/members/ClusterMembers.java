@@ -3,7 +3,7 @@ package io.balsa.kv.members;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberDirectory;
-import io.balsa.kv.request.NodeReplica;
+import io.balsa.kv.request.Replica;
 import io.balsa.raft.model.Membership;
 import java.util.List;
 
@@ -13,13 +13,13 @@ import java.util.List;
  */
 public final class ClusterMembers implements MemberDirectory {
   private final MemberId self;
-  private final NodeReplica replica;
+  private final Replica replica;
   private final MemberList atStart;
 
   /** The latest result of decoding the committed membership. */
   private volatile MemberList decoded = new MemberList(Membership.NONE);
 
-  public ClusterMembers(MemberId self, MemberList atStart, NodeReplica replica) {
+  public ClusterMembers(MemberId self, MemberList atStart, Replica replica) {
     this.self = self;
     this.replica = replica;
     this.atStart = atStart;
@@ -35,7 +35,7 @@ public final class ClusterMembers implements MemberDirectory {
   /** Returns the newest list that this member knows to be committed; empty while it knows none. */
   MemberList committed() {
     MemberList list = decoded;
-    Membership now = replica.isOpen() ? replica.status().committedMembership() : Membership.NONE;
+    Membership now = replica.status().committedMembership();
     if (list.membership() != now) {
       list = new MemberList(now);
       decoded = list;

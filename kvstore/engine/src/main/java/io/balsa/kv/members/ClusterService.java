@@ -21,8 +21,6 @@ import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.raft.model.MembershipChange;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,9 +40,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
    * Settings for membership changes.
    *
    * @param strict whether to reject changes that endanger the quorum
-   * @param timeout how long a call waits for other changes to complete
    */
-  public record Rules(boolean strict, int learnersMax, Duration timeout) {}
+  public record Rules(boolean strict, int learnersMax) {}
 
   ClusterService(MemberContext context, ClusterMembers members, MemberChanger changer) {
     this.context = context;
@@ -94,7 +91,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
   /** Derives a member id from the URLs and the time. If the id is already used, tries again with a later time. */
   private MemberId unusedId(List<String> urls) {
-    long seconds = Instant.now().getEpochSecond();
+    long seconds = context.runtime().currentTimeMillis() / 1000;
     MemberId id = MemberId.ofAdded(urls, seconds);
     while (members.committed().wasRemoved(id) || members.member(id).isPresent()) {
       id = MemberId.ofAdded(urls, ++seconds);

@@ -4,14 +4,15 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerNetwork;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.request.TryAgainException;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -19,8 +20,7 @@ import java.util.function.Function;
  * timeout. Thread-safe; no method blocks.
  */
 final class MemberChanger {
-  private static final Executor AFTER_PAUSE =
-      CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS, Runnable::run);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(20);
 
   /** Returns the change to make, or empty if none is needed. Throws a {@link KvException} to refuse the request. */
   interface Plan extends Function<MemberRules, Optional<MembershipChange>> {}
@@ -48,51 +48,39 @@ final class MemberChanger {
    * SERVER_STOPPED, the outcome is unknown. After all other errors, the list is unchanged.
    */
   CompletableFuture<Void> change(Plan plan) {
-    return attempt(plan, System.nanoTime() + settings.timeout().toNanos());
+    RequestRouter router = context.router();
+    return router.retrying(
+        RETRY_PAUSE, () -> router.commandBarrier().thenCompose(passed -> propose(plan)));
   }
 
-  private CompletableFuture<Void> attempt(Plan plan, long deadline) {
-    return context.router().commandBarrier().thenCompose(passed -> propose(plan, deadline));
-  }
-
-  private CompletableFuture<Void> propose(Plan plan, long deadline) {
+  private CompletableFuture<Void> propose(Plan plan) {
     NodeStatus status = context.replica().status();
     if (status.membership().isJoint()
         || !status.membership().equals(status.committedMembership())) {
-      return retry(plan, deadline);
+      throw new TryAgainException(KvError.TIMEOUT);
     }
     Optional<MembershipChange> change = plan.apply(rules(status));
     if (change.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     return context
-        .replica()
+        .node()
         .changeMembership(change.get())
         .exceptionallyCompose(
             stopped -> CompletableFuture.failedFuture(KvError.SERVER_STOPPED.exception()))
-        .thenCompose(outcome -> onOutcome(outcome, plan, deadline));
+        .thenAccept(MemberChanger::requireChanged);
   }
 
-  private CompletableFuture<Void> onOutcome(Outcome<Membership> outcome, Plan plan, long deadline) {
+  private static void requireChanged(Outcome<Membership> outcome) {
     if (outcome instanceof Outcome.Rejected<Membership> rejected) {
-      return switch (rejected.reason()) {
-        case NOTHING_TO_CHANGE -> CompletableFuture.completedFuture(null);
+      switch (rejected.reason()) {
+        case NOTHING_TO_CHANGE -> {}
         case NOT_CAUGHT_UP -> throw KvError.LEARNER_NOT_READY.exception();
-        default -> retry(plan, deadline);
-      };
-    }
-    if (outcome instanceof Outcome.Committed) {
-      return CompletableFuture.completedFuture(null);
-    }
-    throw KvError.TIMEOUT.exception();
-  }
-
-  private CompletableFuture<Void> retry(Plan plan, long deadline) {
-    if (System.nanoTime() - deadline > 0) {
+        default -> throw new TryAgainException(KvError.TIMEOUT);
+      }
+    } else if (!(outcome instanceof Outcome.Committed)) {
       throw KvError.TIMEOUT.exception();
     }
-    return CompletableFuture.runAsync(() -> {}, AFTER_PAUSE)
-        .thenCompose(paused -> attempt(plan, deadline));
   }
 
   /** Returns the rules for the newest list in the log, which may be outdated without a read barrier. */

@@ -8,8 +8,8 @@ import io.balsa.kv.request.PeerNetwork;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.NodeId;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +22,7 @@ final class MemberRemovals {
   private static final Logger log = LoggerFactory.getLogger(MemberRemovals.class);
 
   /** How long a removed member keeps running, so that it can respond to its clients' last calls. */
-  private static final long STOP_DELAY_MILLIS = 500;
+  private static final Duration STOP_DELAY = Duration.ofMillis(500);
 
   /** How long a removed member stays a peer, so that it learns of its removal and can transfer its leadership. */
   private static final int GRACE_ELECTION_TIMEOUTS = 3;
@@ -52,9 +52,10 @@ final class MemberRemovals {
     if (list.wasRemoved(context.self()) && !status.isLeader()) {
       stopSoon();
     }
-    long graceMillis = GRACE_ELECTION_TIMEOUTS * context.electionTimeout().toMillis();
-    CompletableFuture.delayedExecutor(graceMillis, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(() -> list.removed().forEach(id -> network.remove(id.toNodeId())));
+    Duration grace = context.electionTimeout().multipliedBy(GRACE_ELECTION_TIMEOUTS);
+    context
+        .timers()
+        .schedule(grace, () -> list.removed().forEach(id -> network.remove(id.toNodeId())));
     if (status.isLeader()) {
       var unused = context.router().readBarrier().thenRun(() -> clearAlarms(list));
     }
@@ -69,7 +70,7 @@ final class MemberRemovals {
   }
 
   private void stopSoon() {
-    var unused = removed.completeOnTimeout(null, STOP_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+    context.timers().schedule(STOP_DELAY, () -> removed.complete(null));
   }
 
   /** A removed member can't clear its own alarms. If a proposal fails, the next leader repeats it. */

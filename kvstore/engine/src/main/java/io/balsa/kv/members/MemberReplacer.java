@@ -10,7 +10,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,12 +47,11 @@ public final class MemberReplacer {
     if (members.committed().wasRemoved(old) && members.member(replacement).isPresent()) {
       return CompletableFuture.completedFuture(null);
     }
-    long pauseMillis = observationTime(context.electionTimeout()).toMillis();
+
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::check)
-        .thenComposeAsync(
-            passed -> check(request),
-            CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS, Runnable::run))
+        .thenCompose(passed -> context.router().pause(observationTime(context.electionTimeout())))
+        .thenCompose(paused -> check(request))
         .thenCompose(
             checked ->
                 changer.change(

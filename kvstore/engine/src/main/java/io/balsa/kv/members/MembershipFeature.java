@@ -25,7 +25,10 @@ public final class MembershipFeature implements Feature {
     this.removals = new MemberRemovals(context, members, network);
     MemberReplacer replacer = new MemberReplacer(context, members, changer, network);
     this.peerPort = new PeerPortService(context, members, replacer, removals);
-    context.replica().addListener(removals::onStatus);
+    context.node().addListener(removals::onStatus);
+    context
+        .node()
+        .onRemoved(() -> {}); // The listener above ends the member, so the node needn't warn.
     this.service = new ClusterService(context, members, changer);
   }
 

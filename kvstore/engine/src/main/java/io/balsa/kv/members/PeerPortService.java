@@ -45,8 +45,7 @@ public final class PeerPortService {
    * it doesn't know belongs to an earlier cluster with the same id.
    */
   public boolean admits(NodeId node) {
-    return context.replica().isOpen()
-        && !context.hasLeader()
+    return !context.hasLeader()
         && node.value().matches("[0-9a-f]{16}")
         && !new MemberList(context.replica().status().membership()).isOnlyVoter(context.self());
   }

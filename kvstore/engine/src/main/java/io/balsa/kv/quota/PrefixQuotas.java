@@ -16,6 +16,7 @@ import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.rows.VersionRow;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +35,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PrefixQuotas.class);
 
   private final Map<ByteString, Long> quotas;
+  private final RaftRuntime runtime;
   private final KvStateMachine state;
   private final Executor reads;
   private final PrefixSizes sizes;
@@ -46,12 +48,17 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
    * @param reads runs tasks that may wait for the disk
    */
   public PrefixQuotas(
-      QuotaSettings settings, KvStateMachine state, Executor reads, ClientRejections rejections) {
+      RaftRuntime runtime,
+      QuotaSettings settings,
+      KvStateMachine state,
+      Executor reads,
+      ClientRejections rejections) {
     this.quotas = settings.prefixBytes();
+    this.runtime = runtime;
     this.state = state;
     this.reads = reads;
     this.rejections = rejections;
-    this.sizes = new PrefixSizes(state, quotas.keySet());
+    this.sizes = new PrefixSizes(runtime, state, quotas.keySet());
     quotas.forEach(
         (prefix, bytes) ->
             LOG.info("quota of the prefix '{}': {} bytes", TextFormat.escapeBytes(prefix), bytes));
@@ -133,7 +140,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     rejections.add(ClientRejections.Reason.PREFIX_QUOTA);
     lines
         .computeIfAbsent(excess.prefix, first -> new LogLimiter(1))
-        .admit(System.nanoTime())
+        .admit(runtime.nanoTime())
         .ifPresent(
             omitted ->
                 LOG.warn(

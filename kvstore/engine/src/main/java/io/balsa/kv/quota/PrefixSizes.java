@@ -2,7 +2,6 @@ package io.balsa.kv.quota;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
@@ -14,14 +13,13 @@ import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Tracks the total size of the current keys and values with each of some prefixes. Thread-safe.
  *
  * <p>The apply thread adds the effect of each event. At the start, after a restore, and if events are missing, a
- * background thread scans the keys. Its result corrects the size that was assumed at the start of the scan. Until then,
+ * background task scans the keys. Its result corrects the size that was assumed at the start of the scan. Until then,
  * the sizes are estimates.
  */
 public final class PrefixSizes implements ApplyListener, AutoCloseable {
@@ -39,14 +37,7 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
 
   private final KvStateMachine state;
   private final List<Size> sizes;
-  private final ThreadPoolExecutor scanner =
-      new ThreadPoolExecutor(
-          0,
-          1,
-          10,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          DaemonThreads.named("kv-prefix-sizes"));
+  private final Lane scanner;
 
   /** Counts the scans. A scan ends without a result if another one has started. Written while holding the lock. */
   private volatile int scans;
@@ -57,7 +48,8 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   private record Size(ByteString prefix, AtomicLong bytes) {}
 
   /** Must be created before entries are applied, and closed before the state. */
-  public PrefixSizes(KvStateMachine state, Set<ByteString> prefixes) {
+  public PrefixSizes(RaftRuntime runtime, KvStateMachine state, Set<ByteString> prefixes) {
+    this.scanner = runtime.lane("kv-prefix-sizes");
     this.state = state;
     this.sizes = prefixes.stream().map(prefix -> new Size(prefix, new AtomicLong())).toList();
     if (!sizes.isEmpty()) {
@@ -141,15 +133,15 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
 
   /** Runs while no batch is applied, so the published state is the one that the sizes refer to. */
   private synchronized void startScan() {
-    if (scanner.isShutdown()) {
-      return;
-    }
+
     PublishedState now = state.retain();
     revision = now.state().revision();
     int scan = scans + 1;
     scans = scan;
     long[] assumed = sizes.stream().mapToLong(size -> size.bytes.get()).toArray();
-    scanner.execute(() -> scan(scan, now, assumed));
+    if (!scanner.tryExecute(() -> scan(scan, now, assumed))) {
+      now.snapshot().close();
+    }
   }
 
   private void scan(int scan, PublishedState now, long[] assumed) {

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * One feature of a member, such as leases or watches: its gRPC services and the background work behind them.
  *
- * <p>A member constructs all features before it opens the Raft node. Entries are applied as soon as the node is open,
- * so a feature must register its listeners with the state and the {@link NodeReplica} in its constructor. The member
+ * <p>A member constructs all features before it starts the Raft node, which then applies entries at once. A feature
+ * must therefore register its listeners with the state in its constructor. The member
  * then starts the features in order, and closes them in reverse order before it closes the node.
  */
 public interface Feature extends AutoCloseable {
@@ -20,7 +20,7 @@ public interface Feature extends AutoCloseable {
 
   List<ServerServiceDefinition> services();
 
-  /** Starts the background work. Called once, after the node is open. */
+  /** Starts the background work. Called once, after the node has started. */
   default void start() {}
 
   /** Called once, when the member has replayed its log and can serve clients. */

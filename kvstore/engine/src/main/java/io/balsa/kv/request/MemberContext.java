@@ -4,9 +4,12 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.Permissions;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -14,16 +17,18 @@ import org.jspecify.annotations.Nullable;
  * The components that a member's features share. Immutable; every component is thread-safe.
  *
  * @param runtime the only source of time, randomness and concurrency; shared with the Raft host
- * @param replica direct access to the Raft node, for its status and for operations that aren't retried. Client requests
+ * @param timers the lane for short background tasks. Its timers are cancelled when the member stops
+ * @param node direct access to the Raft node, for its status and for operations that aren't retried. Client requests
  *     use the router instead
  */
 public record MemberContext(
     MemberId self,
     long clusterId,
     RaftRuntime runtime,
+    Lane timers,
     KvStateMachine state,
     MemberDirectory members,
-    NodeReplica replica,
+    RaftNode<KvResult> node,
     RequestRouter router,
     Scheduler scheduler,
     ClientMemory memory,
@@ -44,6 +49,10 @@ public record MemberContext(
   }
 
   public boolean hasLeader() {
-    return replica.leader().isPresent();
+    return replica().leader().isPresent();
+  }
+
+  public Replica replica() {
+    return router.replica();
   }
 }

@@ -3,6 +3,7 @@ package io.balsa.kv.request;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import java.util.Optional;
@@ -18,10 +19,38 @@ public interface Replica {
   CompletableFuture<Void> transferLeadership(NodeId target);
 
   /** Returns the latest known term; 0 before the first election. Must be cheap: every response header contains it. */
-  long term();
+  default long term() {
+    return status().term();
+  }
 
   /** Returns the latest known leader. Must be cheap. */
-  Optional<NodeId> leader();
+  default Optional<NodeId> leader() {
+    return status().leader();
+  }
 
   NodeStatus status();
+
+  static Replica of(RaftNode<KvResult> node) {
+    return new Replica() {
+      @Override
+      public CompletableFuture<Outcome<KvResult>> propose(Bytes command) {
+        return node.propose(command);
+      }
+
+      @Override
+      public CompletableFuture<Long> readBarrier() {
+        return node.readBarrier();
+      }
+
+      @Override
+      public CompletableFuture<Void> transferLeadership(NodeId target) {
+        return node.transferLeadership(target);
+      }
+
+      @Override
+      public NodeStatus status() {
+        return node.status();
+      }
+    };
+  }
 }

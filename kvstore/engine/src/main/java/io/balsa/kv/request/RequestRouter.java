@@ -15,17 +15,18 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Passes the services' proposals and read barriers to Raft. Retries a rejected request until its timeout, but never a
  * proposal with an unknown outcome, because its command may have been applied. Expected failures are
- * {@link KvException}s. Futures complete on Raft's threads or on the retry thread, so continuations must be short.
+ * {@link KvException}s. Futures complete on Raft's threads or on the lane for retries, so continuations must be short.
  * Thread-safe; no method blocks.
  */
 public final class RequestRouter implements AutoCloseable {
@@ -35,6 +36,10 @@ public final class RequestRouter implements AutoCloseable {
   /** The maximum difference in size between a client's transaction and its events, which a standby cluster receives. */
   private static final int FOLLOWED_OVERHEAD_BYTES = 32 * 1024;
 
+  /** For a pause that no new leader ends. */
+  private static final long NO_TERM = Long.MAX_VALUE;
+
+  private final RaftRuntime runtime;
   private final Replica replica;
   private final long clusterId;
   private final MemberId self;
@@ -57,17 +62,20 @@ public final class RequestRouter implements AutoCloseable {
   }
 
   /** Creates a router without admission control. */
-  public RequestRouter(Replica replica, long clusterId, MemberId self, Limits limits) {
+  public RequestRouter(
+      RaftRuntime runtime, Replica replica, long clusterId, MemberId self, Limits limits) {
+    this.runtime = runtime;
     this.replica = replica;
     this.clusterId = clusterId;
     this.self = self;
     this.limits = limits;
-    this.retries = new RetrySchedule();
+    this.retries = new RetrySchedule(runtime);
     this.proposals = new ProposalCounters();
     this.admission = command -> AdmissionControl.admitted();
   }
 
   private RequestRouter(RequestRouter other, AdmissionControl admission) {
+    this.runtime = other.runtime;
     this.replica = other.replica;
     this.clusterId = other.clusterId;
     this.self = other.self;
@@ -140,6 +148,22 @@ public final class RequestRouter implements AutoCloseable {
     return barrier;
   }
 
+  /** Repeats an attempt that fails with a {@link TryAgainException} after a pause, until the request timeout. */
+  public <T> CompletableFuture<T> retrying(Duration pause, Supplier<CompletableFuture<T>> attempt) {
+    Repetition<T> repetition = new Repetition<>(pause, attempt);
+    repetition.run();
+    return repetition;
+  }
+
+  /** Completes after the delay, or when the router is closed. All further requests then fail with SERVER_STOPPED. */
+  public CompletableFuture<Void> pause(Duration delay) {
+    return retries.pause(delay, NO_TERM);
+  }
+
+  public Duration timeout() {
+    return limits.timeout();
+  }
+
   /** Returns a response header with the current term. */
   public ResponseHeader.Builder header(long revision) {
     return ResponseHeader.newBuilder()
@@ -182,7 +206,7 @@ public final class RequestRouter implements AutoCloseable {
     };
   }
 
-  /** Makes waiting requests fail within {@link #MAX_BACKOFF}. Must be called before the node is closed. */
+  /** Makes waiting requests fail. Must be called before the node is closed. */
   @Override
   public void close() {
     retries.close();
@@ -196,24 +220,13 @@ public final class RequestRouter implements AutoCloseable {
    */
   private abstract class Request<A, T> extends CompletableFuture<T>
       implements Runnable, BiConsumer<A, Throwable> {
-    private final long startNanos = System.nanoTime();
+    private final long startNanos = runtime.nanoTime();
     private long backoffNanos = INITIAL_BACKOFF.toNanos();
 
     /** The newest term for which a leader was known when the latest attempt started. */
     private long leaderTerm;
 
-    /** The error if this member has no leader at the deadline. */
-    private final KvError errorWithoutLeader;
-
-    Request(KvError errorWithoutLeader) {
-      this.errorWithoutLeader = errorWithoutLeader;
-    }
-
     abstract CompletableFuture<A> attempt();
-
-    long elapsedNanos() {
-      return System.nanoTime() - startNanos;
-    }
 
     /** Starts an attempt. */
     @Override
@@ -226,30 +239,32 @@ public final class RequestRouter implements AutoCloseable {
       var unused = attempt().whenComplete(this);
     }
 
-    void onRejected(RejectReason reason) {
+    /** @param errorWithoutLeader the error if this member has no leader at the deadline */
+    void onRejected(RejectReason reason, KvError errorWithoutLeader) {
       Optional<KvError> error = errorFor(reason);
       if (error.isPresent()) {
         fail(error.get().exception());
         return;
       }
-      boolean needsNewLeader = needsNewLeader(reason);
-      long pauseNanos =
-          Math.min(
-              needsNewLeader ? MAX_BACKOFF.toNanos() : backoffNanos,
-              limits.timeout().toNanos() - elapsedNanos());
-      if (pauseNanos <= 0) {
-        fail((reason == RejectReason.NO_LEADER ? errorWithoutLeader : KvError.TIMEOUT).exception());
-        return;
+      KvError errorAtTimeout =
+          reason == RejectReason.NO_LEADER ? errorWithoutLeader : KvError.TIMEOUT;
+      if (needsNewLeader(reason)) {
+        retry(MAX_BACKOFF.toNanos(), leaderTerm, errorAtTimeout);
+      } else {
+        long pauseNanos = backoffNanos;
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
+        retry(pauseNanos, NO_TERM, errorAtTimeout);
       }
-      try {
-        if (needsNewLeader) {
-          retries.onNewLeader(leaderTerm, pauseNanos, this);
-        } else {
-          backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
-          retries.schedule(pauseNanos, this);
-        }
-      } catch (RejectedExecutionException closing) {
-        fail(KvError.SERVER_STOPPED.exception());
+    }
+
+    /** @param term a leader of a later term ends the pause */
+    void retry(long pauseNanos, long term, KvError errorAtTimeout) {
+      long remainingNanos = startNanos + limits.timeout().toNanos() - runtime.nanoTime();
+      if (remainingNanos <= 0) {
+        fail(errorAtTimeout.exception());
+      } else {
+        Duration pause = Duration.ofNanos(Math.min(pauseNanos, remainingNanos));
+        var unused = retries.pause(pause, term).thenRun(this);
       }
     }
 
@@ -268,7 +283,7 @@ public final class RequestRouter implements AutoCloseable {
     private final Function<KvResult, T> response;
 
     Proposal(Bytes command, Function<KvResult, T> response) {
-      super(KvError.NOT_PROPOSED);
+
       this.command = command;
       this.response = response;
     }
@@ -285,7 +300,7 @@ public final class RequestRouter implements AutoCloseable {
       } else if (outcome instanceof Outcome.Committed<KvResult> committed) {
         onCommitted(committed.result());
       } else if (outcome instanceof Outcome.Rejected<KvResult> rejected) {
-        onRejected(rejected.reason());
+        onRejected(rejected.reason(), KvError.NOT_PROPOSED);
       } else {
         fail(KvError.TIMEOUT.exception());
       }
@@ -293,7 +308,7 @@ public final class RequestRouter implements AutoCloseable {
 
     private void onCommitted(KvResult result) {
       Failpoints.at(KvFailpoint.ANSWER_BEFORE);
-      proposals.onCommitted(elapsedNanos());
+      proposals.onCommitted();
       T value;
       try {
         value = response.apply(result);
@@ -311,9 +326,37 @@ public final class RequestRouter implements AutoCloseable {
     }
   }
 
+  private final class Repetition<T> extends Request<T, T> {
+    private final Duration pause;
+    private final Supplier<CompletableFuture<T>> attempts;
+
+    Repetition(Duration pause, Supplier<CompletableFuture<T>> attempts) {
+      this.pause = pause;
+      this.attempts = attempts;
+    }
+
+    @Override
+    CompletableFuture<T> attempt() {
+      return attempts.get();
+    }
+
+    @Override
+    public void accept(T result, Throwable failure) {
+      if (failure == null) {
+        complete(result);
+      } else if (KvException.unwrap(failure) instanceof TryAgainException again) {
+        retry(pause.toNanos(), NO_TERM, again.errorAtTimeout);
+      } else {
+        onFailure(failure);
+      }
+    }
+  }
+
   private final class Barrier extends Request<Long, Void> {
+    private final KvError errorWithoutLeader;
+
     Barrier(KvError errorWithoutLeader) {
-      super(errorWithoutLeader);
+      this.errorWithoutLeader = errorWithoutLeader;
     }
 
     @Override
@@ -326,7 +369,7 @@ public final class RequestRouter implements AutoCloseable {
       if (failure == null) {
         complete(null);
       } else if (KvException.unwrap(failure) instanceof ReadFailedException rejected) {
-        onRejected(rejected.reason());
+        onRejected(rejected.reason(), errorWithoutLeader);
       } else {
         onFailure(failure);
       }

@@ -1,85 +1,71 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.model.DaemonThreads;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * Retries requests after a delay, or when a new leader is elected. Requests aren't retried immediately, because a
- * leader that is about to step down could accept them and leave their outcome unknown. Thread-safe.
+ * The pauses before retries. Requests aren't retried immediately, because a leader that is about to step down could
+ * accept them and leave their outcome unknown. Thread-safe.
  */
 final class RetrySchedule implements AutoCloseable {
-  private final ScheduledThreadPoolExecutor thread;
-  private final Set<Attempt> awaitingLeader = ConcurrentHashMap.newKeySet();
+  private final Lane lane;
 
-  /** The newest term with a known leader. Written by {@link #onLeader}. */
+  /** Each pause, with the last term whose leader doesn't end it. Guarded by this. */
+  private final Map<CompletableFuture<Void>, Long> pauses = new LinkedHashMap<>();
+
+  /** The newest term with a known leader. */
   private volatile long leaderTerm;
 
-  /** A retry that runs at most once, although both the timer and the election of a new leader can start it. */
-  private record Attempt(Runnable body, AtomicBoolean started) implements Runnable {
-    @Override
-    public void run() {
-      if (!started.getAndSet(true)) {
-        body.run();
-      }
-    }
-  }
+  private volatile boolean isClosed;
 
-  RetrySchedule() {
-    this.thread = DaemonThreads.scheduler("kv-retry");
-    thread.setRemoveOnCancelPolicy(true);
+  RetrySchedule(RaftRuntime runtime) {
+    this.lane = runtime.lane("kv-retry");
   }
 
   long leaderTerm() {
     return leaderTerm;
   }
 
-  /** @throws RejectedExecutionException after {@link #close} */
-  void schedule(long delayNanos, Runnable retry) {
-    var unused = thread.schedule(retry, delayNanos, TimeUnit.NANOSECONDS);
+  /** Completes after the delay, when a term after the given one has a leader, or when this schedule is closed. */
+  synchronized CompletableFuture<Void> pause(Duration delay, long term) {
+    if (isClosed) {
+      return CompletableFuture.completedFuture(null);
+    }
+    CompletableFuture<Void> pause = new CompletableFuture<>();
+    pauses.put(pause, term);
+    lane.schedule(leaderTerm > term ? Duration.ZERO : delay, () -> end(pause));
+    return pause;
   }
 
-  /** Runs the retry when a term after {@code previousTerm} has a leader, or after the maximum delay. */
-  void onNewLeader(long previousTerm, long delayNanosMax, Runnable retry) {
-    Attempt attempt = new Attempt(retry, new AtomicBoolean());
-    awaitingLeader.add(attempt);
-    schedule(
-        delayNanosMax,
-        () -> {
-          awaitingLeader.remove(attempt);
-          attempt.run();
+  private void end(CompletableFuture<Void> pause) {
+    synchronized (this) {
+      pauses.remove(pause);
+    }
+    pause.complete(null);
+  }
+
+  synchronized void onLeader(long term) {
+    leaderTerm = term;
+    pauses.forEach(
+        (pause, oldTerm) -> {
+          if (term > oldTerm) {
+            lane.execute(() -> end(pause));
+          }
         });
-    if (leaderTerm != previousTerm) { // The new leader was elected before the retry was registered.
-      thread.execute(attempt);
-    }
-  }
-
-  /** Runs the waiting retries if the term is new. Called by one thread at a time. */
-  void onLeader(long term) {
-    if (term > leaderTerm) {
-      leaderTerm = term;
-      for (Attempt attempt : awaitingLeader) {
-        awaitingLeader.remove(attempt);
-        try {
-          thread.execute(attempt);
-        } catch (RejectedExecutionException closing) {
-          return; // The retry runs after its delay and fails, because the router is closed.
-        }
-      }
-    }
   }
 
   boolean isClosed() {
-    return thread.isShutdown();
+    return isClosed;
   }
 
-  /** Rejects new retries. Retries that are already scheduled still run. */
   @Override
-  public void close() {
-    thread.shutdown();
+  public synchronized void close() {
+    isClosed = true;
+    pauses.keySet().forEach(pause -> lane.execute(() -> end(pause)));
+    lane.shutdown();
   }
 }

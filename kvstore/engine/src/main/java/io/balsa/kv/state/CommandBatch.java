@@ -102,7 +102,6 @@ final class CommandBatch {
   /** The users and roles against which the next command is authorized. */
   private AuthState auth;
 
-  private final long compactedBefore;
   private final long revisionBefore;
 
   /** Counts keys in the state before this batch. */
@@ -135,7 +134,6 @@ final class CommandBatch {
     this.hash = before.hash();
     this.alarms = alarms;
     this.auth = published.auth();
-    this.compactedBefore = compacted;
     this.revisionBefore = revision;
   }
 
@@ -214,10 +212,6 @@ final class CommandBatch {
 
   List<KvResult> results() {
     return results;
-  }
-
-  boolean hasCompacted() {
-    return compacted != compactedBefore;
   }
 
   boolean hasChangedKeys() {

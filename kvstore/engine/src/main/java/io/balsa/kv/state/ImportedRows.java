@@ -10,10 +10,10 @@ import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,9 @@ final class ImportedRows implements WritableRows, AutoCloseable {
   private final RocksStore store;
   private final AppendOnlyFiles historyFiles;
   private final int batchBytes;
-  private final ExecutorService writers = Executors.newFixedThreadPool(2);
+
+  /** Runs three tasks at most: they write a batch, write history, and finish the previous file of history. */
+  private final Executor writers;
 
   private final CRC32C crc = new CRC32C();
 
@@ -49,9 +51,10 @@ final class ImportedRows implements WritableRows, AutoCloseable {
   private Future<?> writingHistory = CompletableFuture.completedFuture(null);
 
   /** @param batchBytes the size of a batch, without the history */
-  ImportedRows(RocksStore store, int batchBytes) {
+  ImportedRows(RocksStore store, int batchBytes, RaftRuntime runtime) {
+    this.writers = runtime.pool("kv-import", 3);
     this.store = store;
-    this.historyFiles = store.appendOnlyFiles();
+    this.historyFiles = store.appendOnlyFiles(writers);
     this.batchBytes = batchBytes;
     int capacity = batchBytes + batchBytes / 8;
     this.batch = new BulkWrites(capacity);
@@ -120,7 +123,7 @@ final class ImportedRows implements WritableRows, AutoCloseable {
     ImportedHistory events = history;
     history = previousHistory;
     previousHistory = events;
-    writingHistory = writers.submit(() -> events.moveTo(historyFiles));
+    writingHistory = CompletableFuture.runAsync(() -> events.moveTo(historyFiles), writers);
   }
 
   private void writeBatch() {
@@ -131,7 +134,7 @@ final class ImportedRows implements WritableRows, AutoCloseable {
     batch = previousBatch;
     batch.clear();
     previousBatch = full;
-    writingBatch = writers.submit(() -> store.writeFile(full));
+    writingBatch = CompletableFuture.runAsync(() -> store.writeFile(full), writers);
   }
 
   private static void await(Future<?> writing) {
@@ -162,7 +165,7 @@ final class ImportedRows implements WritableRows, AutoCloseable {
 
   @Override
   public void close() {
-    writers.shutdown();
+
     try {
       await(writingHistory);
       await(writingBatch);

@@ -9,8 +9,6 @@ import io.balsa.kv.state.store.RocksSettings;
 /**
  * The settings of the state machine. Immutable.
  *
- * @param backgroundCompaction whether a background thread removes compacted history. If false, as in simulations,
- *     {@link KvStateMachine#compactStep} must be called instead
  * @param memtableBytes the size of RocksDB's memtables. After a crash, up to this amount of data is replayed from the
  *     Raft log
  * @param rangeCacheBytes the size of the heap cache for range responses
@@ -19,7 +17,6 @@ import io.balsa.kv.state.store.RocksSettings;
  * @param openFilesMax the number of files that RocksDB may keep open; -1 for no limit
  */
 public record KvStateConfig(
-    boolean backgroundCompaction,
     CompactionConfig compaction,
     long memtableBytes,
     long blockCacheBytes,
@@ -32,13 +29,8 @@ public record KvStateConfig(
   public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, -1);
 
   /** Creates a configuration with the default sizes, except for RocksDB. */
-  public KvStateConfig(
-      boolean backgroundCompaction,
-      CompactionConfig compaction,
-      long memtableBytes,
-      long blockCacheBytes) {
+  public KvStateConfig(CompactionConfig compaction, long memtableBytes, long blockCacheBytes) {
     this(
-        backgroundCompaction,
         compaction,
         memtableBytes,
         blockCacheBytes,
@@ -61,7 +53,6 @@ public record KvStateConfig(
 
   public static KvStateConfig of(MemoryPlan memory, int openFilesMax) {
     return new KvStateConfig(
-        true,
         CompactionConfig.DEFAULT,
         memory.memtableBytes(),
         memory.blockCacheBytes(),
@@ -71,25 +62,20 @@ public record KvStateConfig(
         openFilesMax);
   }
 
-  public KvStateConfig withoutBackgroundCompaction() {
-    return with(false, compaction, rangeCacheBytes, segmentKeys);
-  }
-
   public KvStateConfig withCompaction(CompactionConfig newCompaction) {
-    return with(backgroundCompaction, newCompaction, rangeCacheBytes, segmentKeys);
+    return with(newCompaction, rangeCacheBytes, segmentKeys);
   }
 
   public KvStateConfig withRangeCache(long bytes, int keysPerSegment) {
-    return with(backgroundCompaction, compaction, bytes, keysPerSegment);
+    return with(compaction, bytes, keysPerSegment);
   }
 
-  private KvStateConfig with(
-      boolean background, CompactionConfig steps, long rangeBytes, int keys) {
+  private KvStateConfig with(CompactionConfig steps, long rangeBytes, int keys) {
     return new KvStateConfig(
-        background, steps, memtableBytes, blockCacheBytes, rangeBytes, keys, memory, openFilesMax);
+        steps, memtableBytes, blockCacheBytes, rangeBytes, keys, memory, openFilesMax);
   }
 
-  RocksSettings storeSettings() {
+  public RocksSettings storeSettings() {
     return new RocksSettings(memtableBytes, blockCacheBytes, Tables.LOG, openFilesMax);
   }
 }

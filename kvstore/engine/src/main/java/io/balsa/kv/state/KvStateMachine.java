@@ -7,7 +7,6 @@ import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
-import io.balsa.kv.state.history.CompactionThread;
 import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HashKv;
@@ -51,9 +50,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated key-value state machine: MVCC keys, leases, alarms, users and roles.
@@ -67,7 +63,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final Compactor compactor;
-  private final @Nullable CompactionThread compactionThread;
+  private final ApplyHooks hooks;
   private final EventSource events;
   private final LeaseView leases;
   private final StateHashTrail stateHashes = new StateHashTrail();
@@ -92,24 +88,17 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Written by the apply thread. */
   private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
 
-  private volatile Supplier<ResultMemory> responseMemory;
-  private volatile ApplyTimer applyTimer = (commands, through, nanos) -> {};
-
-  private KvStateMachine(OrderedStore store, StatePublisher publisher, KvStateConfig config) {
+  private KvStateMachine(
+      OrderedStore store, StatePublisher publisher, KvStateConfig config, ApplyHooks hooks) {
     this.store = store;
     this.publisher = publisher;
     this.config = config;
     this.recentEvents = new RecentEvents(config.memory().bytes(Part.RECENT_EVENTS));
-    this.responseMemory = () -> ResultMemory.of(config.memory().bytes(Part.RESPONSES));
+    this.hooks = hooks;
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored();
     this.compactor = new Compactor(store, publisher, recentEvents, config.compaction());
-    this.compactionThread =
-        config.backgroundCompaction()
-            ? new CompactionThread(compactor, config.compaction().pause())
-            : null;
-    wakeCompaction();
   }
 
   /**
@@ -128,9 +117,14 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    * @throws StorageException if another version of Balsa wrote the rows in a format that this version can't read
    */
   public static KvStateMachine on(OrderedStore store, KvStateConfig config) {
+    return on(store, config, ApplyHooks.unmeasured(config.memory().bytes(Part.RESPONSES)));
+  }
+
+  /** Like {@link #on(OrderedStore, KvStateConfig)}, but for the state of a running member. */
+  public static KvStateMachine on(OrderedStore store, KvStateConfig config, ApplyHooks hooks) {
     StatePublisher publisher = new StatePublisher();
     try {
-      return new KvStateMachine(store, publisher, config);
+      return new KvStateMachine(store, publisher, config, hooks);
     } catch (RuntimeException e) {
       // Close the publisher first, because its snapshot keeps the store open.
       publisher.close();
@@ -163,28 +157,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     listeners.add(listener);
   }
 
-  /** Drops command responses that exceed the given memory. The apply thread calls the supplier for each batch. */
-  public void limitResponses(Supplier<ResultMemory> memory) {
-    responseMemory = memory;
-  }
-
   /** A future that fails when a read detects damaged rows. The member must then stop. Never completes otherwise. */
   public CompletableFuture<Void> damaged() {
     return store.damaged();
-  }
-
-  /** Passes the duration of each further write to the store, in nanoseconds, to a listener, which must not block. */
-  public void onStoreWritten(LongConsumer nanos) {
-    store.onWritten(nanos);
-  }
-
-  /** Receives the duration of each call in which Raft has applied commands. Called on the apply thread. */
-  public interface ApplyTimer {
-    void onApplied(List<Entry> commands, EntryId through, long nanos);
-  }
-
-  public void setApplyTimer(ApplyTimer timer) {
-    applyTimer = timer;
   }
 
   public ReadView view() {
@@ -312,14 +287,14 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /**
    * Returns a future that completes when the history before a compacted revision is removed. If a compaction step
    * fails, the future fails with the cause, and the step is retried. If the state machine is closed first, the future
-   * fails with {@link io.balsa.raft.model.NodeStoppedException}. The future completes on the compaction thread, so
+   * fails with {@link io.balsa.raft.model.NodeStoppedException}. The future completes within {@link #compactStep}, so
    * callbacks must not block.
    */
   public CompletableFuture<Void> compactionDone(long revision) {
     return compactor.whenRemoved(revision);
   }
 
-  /** Removes a batch of history and returns whether more remains. Only needed without background compaction. */
+  /** Removes a batch of history and returns whether more remains. See {@link BackgroundCompaction}. */
   public boolean compactStep() {
     return compactor.step();
   }
@@ -329,10 +304,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return publisher.read(now -> reader.apply(now.snapshot(), now.state()));
   }
 
-  private void wakeCompaction() {
-    if (compactionThread != null) {
-      compactionThread.wake();
-    }
+  KvStateConfig config() {
+    return config;
   }
 
   @Override
@@ -352,9 +325,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
-    long start = System.nanoTime();
+    long start = hooks.nanoClock().getAsLong();
     applyInBatches(commands, through, results::add);
-    applyTimer.onApplied(commands, through, System.nanoTime() - start);
+    hooks.applies().onApplied(commands, through, hooks.nanoClock().getAsLong() - start);
   }
 
   public List<KvResult> applyAll(List<Entry> commands, EntryId through) {
@@ -364,7 +337,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   private void applyInBatches(List<Entry> commands, EntryId through, Consumer<KvResult> results) {
-    ResultMemory memory = responseMemory.get();
+    ResultMemory memory = hooks.responseMemory().get();
     List<Entry> remaining = commands;
     do {
       List<Entry> next = remaining;
@@ -397,7 +370,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     StoreWrites writes = batch.finish(applied == commands.size() ? through : batch.entry());
     Failpoints.at(KvFailpoint.STATE_BEFORE_WRITE);
     try {
+      long start = hooks.nanoClock().getAsLong();
       store.write(writes);
+      hooks.storeWrites().accept(hooks.nanoClock().getAsLong() - start);
     } catch (StorageException.Retryable e) {
       // The cache already contains the versions of this batch.
       versionCache = new VersionCache(config.memory());
@@ -420,10 +395,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     }
     if (batch.hasChangedKeys()) {
       listeners.onApplied(batch.revisions(), batch.newState().revision());
-    }
-    if (batch.hasCompacted()) {
-      Failpoints.at(KvFailpoint.COMPACTION_BEFORE_WAKE);
-      wakeCompaction();
     }
   }
 
@@ -458,7 +429,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
           }
         });
     listeners.onRestored();
-    wakeCompaction();
   }
 
   /**
@@ -488,9 +458,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void close() {
-    if (compactionThread != null) {
-      compactionThread.close();
-    }
+
     compactor.close();
     publisher.close();
     store.close();

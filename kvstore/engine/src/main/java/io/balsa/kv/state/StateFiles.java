@@ -51,14 +51,14 @@ public final class StateFiles {
     if (!RocksStore.exists(dir)) {
       return EntryId.ZERO;
     }
-    try (KvStateMachine state = KvStateMachine.open(dir, config.withoutBackgroundCompaction())) {
+    try (KvStateMachine state = KvStateMachine.open(dir, config)) {
       return state.lastApplied();
     }
   }
 
   /** Summarizes a state. Slow: reads every row. */
   public static Summary summary(Path dir, KvStateConfig config) {
-    try (KvStateMachine state = KvStateMachine.open(dir, config.withoutBackgroundCompaction())) {
+    try (KvStateMachine state = KvStateMachine.open(dir, config)) {
       int hash = hash(state);
       return state.readRows(
           (rows, row) ->

@@ -12,6 +12,7 @@ import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.RocksStore;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.spi.RaftRuntime;
 import java.nio.file.Path;
 
 /**
@@ -28,15 +29,15 @@ public final class StateImporter implements AutoCloseable {
   private final RocksStore store;
   private final ImportedRows rows;
 
-  private StateImporter(RocksStore store, int batchBytes) {
+  private StateImporter(RocksStore store, int batchBytes, RaftRuntime runtime) {
     this.store = store;
-    this.rows = new ImportedRows(store, batchBytes);
+    this.rows = new ImportedRows(store, batchBytes, runtime);
   }
 
   /** Creates an empty state in a directory that doesn't contain one yet. */
-  public static StateImporter create(Path dir, KvStateConfig config) {
+  public static StateImporter create(RaftRuntime runtime, Path dir, KvStateConfig config) {
     int batchBytes = (int) Math.min(BATCH_BYTES_MAX, config.memtableBytes());
-    return new StateImporter(RocksStore.open(dir, config.storeSettings()), batchBytes);
+    return new StateImporter(RocksStore.open(dir, config.storeSettings()), batchBytes, runtime);
   }
 
   public void addLease(LeaseRecord lease) {

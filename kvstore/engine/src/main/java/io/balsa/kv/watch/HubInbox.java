@@ -4,11 +4,10 @@ import io.balsa.kv.proto.Event;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The watch hub's queue of applied revisions and stream requests. Thread-safe; only {@link #take} blocks.
+ * The watch hub's queue of applied revisions and stream requests. Thread-safe; never blocks.
  *
  * <p>If the queued revisions exceed the size limit, all of them are dropped and only the newest revision number is
  * kept. The hub then reads the dropped events from the history. The number of requests is limited, because each stream
@@ -27,47 +26,40 @@ final class HubInbox {
   record Work(List<Runnable> requests, List<RevisionEvents> revisions, long appliedRevision) {}
 
   private final long liveBytesMax;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition workArrived = lock.newCondition();
+  private final Runnable consumer;
   private List<Runnable> requests = new ArrayList<>();
   private List<RevisionEvents> revisions = new ArrayList<>();
   private long liveBytes;
   private long appliedRevision;
-  private boolean hasWork;
+  private final AtomicBoolean isTakeScheduled = new AtomicBoolean();
   private boolean closed;
 
   /** Whether applied revisions are queued. Disabled without synced watchers, so that writes don't wake up the hub. */
   private volatile boolean liveEnabled;
 
-  HubInbox(long liveBytesMax) {
+  /** @param consumer schedules a call of {@link #take}. Called once between two such calls, if there is work */
+  HubInbox(long liveBytesMax, Runnable consumer) {
+    this.consumer = consumer;
     this.liveBytesMax = liveBytesMax;
   }
 
   /** Enqueues a request. Returns false if the inbox is closed. */
   boolean request(Runnable request) {
-    lock.lock();
-    try {
+    synchronized (this) {
       if (closed) {
         return false;
       }
       requests.add(request);
-      signalWork();
-      return true;
-    } finally {
-      lock.unlock();
     }
+    wake();
+    return true;
   }
 
   /** Closes the inbox, which then rejects further requests. Returns the unprocessed requests. */
-  List<Runnable> close() {
-    lock.lock();
-    try {
-      closed = true;
-      liveEnabled = false;
-      return requests;
-    } finally {
-      lock.unlock();
-    }
+  synchronized List<Runnable> close() {
+    closed = true;
+    liveEnabled = false;
+    return requests;
   }
 
   void applied(List<RevisionEvents> batch, long revision) {
@@ -75,8 +67,7 @@ final class HubInbox {
       return;
     }
     long bytes = sizeOf(batch);
-    lock.lock();
-    try {
+    synchronized (this) {
       appliedRevision = Math.max(appliedRevision, revision);
       if (liveBytes + bytes > liveBytesMax) {
         revisions = new ArrayList<>();
@@ -85,10 +76,8 @@ final class HubInbox {
         revisions.addAll(batch);
         liveBytes += bytes;
       }
-      signalWork();
-    } finally {
-      lock.unlock();
     }
+    wake();
   }
 
   /**
@@ -100,29 +89,20 @@ final class HubInbox {
     liveEnabled = enabled;
   }
 
-  /** Drains the inbox. If the inbox is empty, first waits for work, but no longer than the timeout. */
-  Work take(long timeoutNanos) throws InterruptedException {
-    lock.lock();
-    try {
-      long remaining = timeoutNanos;
-      while (!hasWork && remaining > 0) {
-        remaining = workArrived.awaitNanos(remaining);
-      }
-      Work work = new Work(requests, revisions, appliedRevision);
-      requests = new ArrayList<>();
-      revisions = new ArrayList<>();
-      liveBytes = 0;
-      hasWork = false;
-      return work;
-    } finally {
-      lock.unlock();
-    }
+  /** Drains the inbox. */
+  synchronized Work take() {
+    isTakeScheduled.set(false);
+    Work work = new Work(requests, revisions, appliedRevision);
+    requests = new ArrayList<>();
+    revisions = new ArrayList<>();
+    liveBytes = 0;
+    return work;
   }
 
-  private void signalWork() {
-    if (!hasWork) {
-      hasWork = true;
-      workArrived.signal();
+  /** Ensures that another call of {@link #take} follows. */
+  void wake() {
+    if (!isTakeScheduled.getAndSet(true)) {
+      consumer.run();
     }
   }
 

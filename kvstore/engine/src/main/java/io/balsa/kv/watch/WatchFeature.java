@@ -19,7 +19,8 @@ public final class WatchFeature implements Feature {
             events,
             config,
             revision -> context.router().header(revision).build(),
-            System::nanoTime,
+            context.runtime().lane("watch-hub"),
+            context.runtime()::nanoTime,
             context.memory());
     context.state().addListener(hub);
     this.service = new WatchService(hub, authorizer);

@@ -7,6 +7,8 @@ import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -19,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Dispatches events to the watchers of a member.
  *
- * <p>All public methods are thread-safe. The hub's own thread processes events and requests, and only that thread
+ * <p>All public methods are thread-safe. The hub's own lane processes events and requests, and only that lane
  * writes to streams. {@link #onApplied} runs on the apply thread and only adds the revisions to a bounded queue.
  *
  * <p>When the store is closed or the hub fails, every stream ends with a "server stopped" error. A failed hub can't be
@@ -41,17 +43,24 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   private final HubInbox inbox;
   private final WatchDispatcher core;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  private volatile boolean closing;
-  private final Thread thread;
-  private long nextProgress;
+  private final Lane lane;
+
+  /** Whether the next iteration sends progress notifications. Confined to the lane. */
+  private boolean isProgressDue;
 
   /** @param headers creates the response header for a revision */
   public WatchHub(
       EventSource source,
       WatchConfig config,
       LongFunction<ResponseHeader> headers,
-      LongSupplier nanoClock) {
-    this(source, config, headers, nanoClock, ClientMemory.UNLIMITED);
+      RaftRuntime runtime) {
+    this(
+        source,
+        config,
+        headers,
+        runtime.lane("watch-hub"),
+        runtime::nanoTime,
+        ClientMemory.UNLIMITED);
   }
 
   /** @param memory limits the memory of all watches and of the responses that clients haven't read yet */
@@ -59,21 +68,26 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
       EventSource source,
       WatchConfig config,
       LongFunction<ResponseHeader> headers,
+      Lane lane,
       LongSupplier nanoClock,
       ClientMemory memory) {
     this.memory = memory;
     this.source = source;
     this.config = config;
     this.nanoClock = nanoClock;
-    this.inbox = new HubInbox(config.liveQueueBytesMax());
+    this.inbox = new HubInbox(config.liveQueueBytesMax(), () -> lane.execute(this::step));
     this.core = new WatchDispatcher(source, config, headers);
-    this.nextProgress = nanoClock.getAsLong() + config.progressInterval().toNanos();
-    this.thread = new Thread(this::run, "watch-hub");
-    thread.setDaemon(true);
+    this.lane = lane;
   }
 
+  /** Starts the periodic progress notifications. */
   public void start() {
-    thread.start();
+    lane.repeat(config.progressInterval(), this::onProgressDue);
+  }
+
+  void onProgressDue() {
+    isProgressDue = true;
+    inbox.wake();
   }
 
   /** Creates a stream. The hub doesn't use the sink before {@link WatchStream#open} is called. */
@@ -91,35 +105,37 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     inbox.applied(List.of(), source.currentRevision());
   }
 
-  /** Runs a request on the hub's thread. Returns false if the hub has stopped and has ended every stream. */
+  /** Runs a request on the hub's lane. Returns false if the hub has stopped and has ended every stream. */
   boolean request(Consumer<WatchDispatcher> request) {
     return inbox.request(() -> request.accept(core));
   }
 
-  private void run() {
-    @Nullable Throwable failure = null;
+  private void step() {
     try {
-      boolean busy = false;
-      while (!closing) {
-        busy = runOnce(busy ? 0 : nanosUntilProgress());
+      if (!stopped.isDone() && runOnce()) {
+        inbox.wake();
       }
-    } catch (InterruptedException e) {
-      LOG.debug("watch hub stopped");
     } catch (NodeStoppedException e) {
       LOG.debug("watch hub stopped: the store is closed", e);
+      stop(null);
     } catch (RuntimeException | Error e) {
       LOG.error("watch hub failed; ending all watches and stopping this member", e);
-      failure = e;
+      stop(e);
+    }
+  }
+
+  private void stop(@Nullable Throwable failure) {
+    if (stopped.isDone()) {
+      return;
+    }
+    try {
+      lane.shutdown();
+      endStreams();
     } finally {
-      closing = true;
-      try {
-        endStreams();
-      } finally {
-        if (failure == null) {
-          stopped.complete(null);
-        } else {
-          stopped.completeExceptionally(failure);
-        }
+      if (failure == null) {
+        stopped.complete(null);
+      } else {
+        stopped.completeExceptionally(failure);
       }
     }
   }
@@ -154,8 +170,8 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   }
 
   /** Runs one iteration of the event loop. Returns whether more history is ready to be read. */
-  boolean runOnce(long timeoutNanos) throws InterruptedException {
-    HubInbox.Work work = inbox.take(timeoutNanos);
+  boolean runOnce() {
+    HubInbox.Work work = inbox.take();
     // Live events are dispatched before requests are processed. When the hub processes a request,
     // it has therefore reached every revision that the client had seen before it sent the request.
     core.dispatch(work.revisions(), work.appliedRevision());
@@ -164,7 +180,10 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     boolean busy = serveHistory();
     inbox.setLiveEnabled(core.hasSyncedWatchers());
     core.sendProgressResponses();
-    notifyProgress(nanoClock.getAsLong());
+    if (isProgressDue) {
+      isProgressDue = false;
+      core.notifyProgress();
+    }
     return busy;
   }
 
@@ -180,24 +199,11 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     return busy;
   }
 
-  private long nanosUntilProgress() {
-    return Math.max(0, nextProgress - nanoClock.getAsLong());
-  }
-
-  private void notifyProgress(long now) {
-    if (now - nextProgress >= 0) {
-      nextProgress = now + config.progressInterval().toNanos();
-      core.notifyProgress();
-    }
-  }
-
-  /** Stops the hub's thread and ends every stream with a "server stopped" error. Idempotent. */
+  /** Waits for the current iteration, and ends every stream with a "server stopped" error. Idempotent. */
   @Override
   public void close() {
-    closing = true;
-    if (thread.isAlive()) {
-      thread.interrupt();
-      var unused = stopped.handle((done, failure) -> failure).join();
+    if (lane.tryExecute(() -> stop(null))) {
+      lane.close();
     }
   }
 

@@ -5,19 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class PasswordsTest {
-  private final Passwords passwords = new Passwords(4);
-
-  @AfterEach
-  void close() {
-    passwords.close();
-  }
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final Passwords passwords = new Passwords(runtime, 4);
 
   private boolean matches(String password, String hash) {
     return passwords.matches(password, ByteString.copyFromUtf8(hash), () -> false).join();

@@ -18,6 +18,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,10 +31,11 @@ import org.junit.jupiter.api.Test;
 final class SimpleTokensTest {
   private static final Duration TTL = Duration.ofSeconds(300);
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final RequestRouter router =
       new RequestRouter(
+          runtime,
           new ImmediateReplica(state),
           1,
           new MemberId(1),
@@ -41,8 +43,10 @@ final class SimpleTokensTest {
   private final AtomicLong now = new AtomicLong(-1);
   private long otherApplied;
   private final SimpleTokens tokens =
-      new SimpleTokens(router, () -> state.lastApplied().index(), TTL, now::get);
-  private final SimpleTokens other = new SimpleTokens(router, () -> otherApplied, TTL, now::get);
+      new SimpleTokens(
+          router, () -> state.lastApplied().index(), TTL, now::get, runtime::secureRandom);
+  private final SimpleTokens other =
+      new SimpleTokens(router, () -> otherApplied, TTL, now::get, runtime::secureRandom);
   private final List<TokenIssue> issuedTokens = new ArrayList<>();
 
   @BeforeEach
@@ -121,7 +125,8 @@ final class SimpleTokensTest {
     String token = issue();
     now.addAndGet(TTL.toNanos() + 1);
     SimpleTokens restarted =
-        new SimpleTokens(router, () -> state.lastApplied().index(), TTL, now::get);
+        new SimpleTokens(
+            router, () -> state.lastApplied().index(), TTL, now::get, runtime::secureRandom);
     restarted.onIssued(issuedTokens.get(0));
     assertThat(restarted.resolve(token, state.auth()).getUser()).isEqualTo("u");
     now.addAndGet(TTL.toNanos() + 1);

@@ -32,6 +32,7 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -53,6 +54,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -61,7 +63,6 @@ class LeaseServiceTest {
   private static final LeaseConfig CONFIG =
       new LeaseConfig(
           Duration.ofSeconds(1),
-          Duration.ofSeconds(2),
           Duration.ofMillis(50),
           500,
           Duration.ofMillis(100),
@@ -72,11 +73,10 @@ class LeaseServiceTest {
   private static final NodeId FOLLOWER_ID = new MemberId(1).toNodeId();
   private static final NodeId LEADER_ID = new MemberId(2).toNodeId();
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
-  private final LeaseThread thread = new LeaseThread();
-  private final ThreadRuntime runtime = new ThreadRuntime();
+  private final Lane lane = runtime.lane("lessor");
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory);
@@ -90,11 +90,12 @@ class LeaseServiceTest {
     final LocalTestReplica replica = new LocalTestReplica(log);
     final RequestRouter router =
         new RequestRouter(
+            runtime,
             replica,
             99,
             LocalTestReplica.SELF,
-            RequestRouter.Limits.of(1 << 20, CONFIG.electionTimeout()));
-    final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, System::nanoTime, thread);
+            new RequestRouter.Limits(1 << 20, Duration.ofSeconds(2)));
+    final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, runtime::nanoTime, lane);
     final ManagedChannel channel;
     final Server server;
 
@@ -110,7 +111,7 @@ class LeaseServiceTest {
                   state.leases(),
                   () -> state.events().currentRevision(),
                   new PeerCalls(new LoopbackNetwork(id, handlers)),
-                  thread,
+                  runtime.random(),
                   reads,
                   MemoryBudget.UNLIMITED,
                   limit,
@@ -152,12 +153,11 @@ class LeaseServiceTest {
 
   @AfterEach
   void stop() {
-    thread.close();
+    lane.close();
     reads.close();
     leader.close();
     follower.close();
     state.close();
-    runtime.close();
   }
 
   private static LeaseGrantRequest grant(long id, long ttl) {
@@ -392,7 +392,7 @@ class LeaseServiceTest {
 
   @Test
   void leaseThreadExpiresLeases() throws Exception {
-    thread.startTicking(leader.lessor, CONFIG.tick());
+    lane.repeat(CONFIG.tick(), leader.lessor::tick);
     CompletableFuture<Long> revoked = new CompletableFuture<>();
     state.addListener(
         new ApplyListener() {

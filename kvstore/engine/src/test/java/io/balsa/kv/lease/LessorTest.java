@@ -32,8 +32,7 @@ class LessorTest {
       () -> CompletableFuture.completedFuture(null);
   private static final LeaseConfig CONFIG = LeaseConfig.of(Duration.ofSeconds(1));
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
   private final LocalTestReplica replica = new LocalTestReplica(log);
   private long nanos = 77;
@@ -170,8 +169,7 @@ class LessorTest {
     StoreWrites writes = new StoreWrites();
     writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
     store.write(writes);
-    try (KvStateMachine standby =
-        KvStateMachine.on(store, KvStateConfig.DEFAULT.withoutBackgroundCompaction())) {
+    try (KvStateMachine standby = KvStateMachine.on(store, KvStateConfig.DEFAULT)) {
       LocalTestReplica.Log standbyLog = new LocalTestReplica.Log(standby);
       LocalTestReplica leader = new LocalTestReplica(standbyLog);
       Lessor standbyLessor =

@@ -38,6 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,8 +48,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests cancelled calls and stopping members at every step of joining a lock queue. */
 @Timeout(60)
 final class LockQueueCallTest {
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final LocalTestReplica.Log log = new LocalTestReplica.Log(state);
   private final LocalTestReplica replica = new LocalTestReplica(log);
   private final RequestRouter router = routerOf(replica);
@@ -59,8 +60,6 @@ final class LockQueueCallTest {
   private final RequestRouter slowRouter = routerOf(slowReplica);
 
   /** A single thread, so that reads run in order; see {@link #awaitReads}. */
-  private final ThreadRuntime runtime = new ThreadRuntime();
-
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 1);
 
   private final WatchHub hub =
@@ -68,15 +67,19 @@ final class LockQueueCallTest {
           state.events(),
           WatchConfig.DEFAULT,
           revision -> router.header(revision).build(),
-          System::nanoTime);
+          runtime);
   private final AtomicLong lastLease = new AtomicLong();
   private final LocalKvClient kv = clientOf(router);
   private final LockQueue queue = new LockQueue(kv, ByteString.copyFromUtf8("job"));
   private final LockQueue slowQueue = new LockQueue(clientOf(slowRouter), queue.name());
 
-  private static RequestRouter routerOf(LocalTestReplica member) {
+  private RequestRouter routerOf(LocalTestReplica member) {
     return new RequestRouter(
-        member, 99, LocalTestReplica.SELF, RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
+        runtime,
+        member,
+        99,
+        LocalTestReplica.SELF,
+        RequestRouter.Limits.of(1 << 20, Duration.ofSeconds(1)));
   }
 
   private LocalKvClient clientOf(RequestRouter member) {
@@ -99,7 +102,6 @@ final class LockQueueCallTest {
     slowRouter.close();
     reads.close();
     state.close();
-    runtime.close();
   }
 
   @Test
@@ -318,7 +320,8 @@ final class LockQueueCallTest {
             state.events(),
             WatchConfig.DEFAULT,
             revision -> router.header(revision).build(),
-            System::nanoTime,
+            runtime.lane("hub"),
+            runtime::nanoTime,
             full)) {
       fullHub.start();
       KeyDeletionWaiter waiter =

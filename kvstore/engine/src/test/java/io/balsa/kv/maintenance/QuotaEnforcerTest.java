@@ -24,12 +24,14 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A single member with an in-memory store, which is measured on demand. */
@@ -37,10 +39,11 @@ class QuotaEnforcerTest {
   private static final MemberId SELF = new MemberId(7);
   private static final int VALUE_BYTES = 1000;
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final RequestRouter router =
       new RequestRouter(
+          runtime,
           new ImmediateReplica(state),
           1,
           SELF,
@@ -258,6 +261,7 @@ class QuotaEnforcerTest {
   private QuotaEnforcer enforcer(long quotaBytes, boolean manualDisarm) {
     QuotaEnforcer enforcer =
         new QuotaEnforcer(
+            runtime,
             state,
             router,
             SELF,

@@ -199,7 +199,7 @@ final class MemberRulesTest {
     return new MemberRules(
         new MemberList(membership),
         new EntryId(1, 1),
-        new ClusterService.Rules(strict, 1, Duration.ZERO),
+        new ClusterService.Rules(strict, 1),
         MemberRulesTest::age);
   }
 

@@ -21,6 +21,8 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Queue;
@@ -30,6 +32,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class RequestRouterTest {
   private static final KvResult DONE = new KvResult.Ok(PutResponse.getDefaultInstance());
 
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   private final ScriptedReplica replica = new ScriptedReplica();
   private RequestRouter router = routerWith(Duration.ofSeconds(30));
 
@@ -65,24 +69,24 @@ final class RequestRouterTest {
     assertThat(replica.proposals).hasValue(3);
   }
 
-  /** The delays exceed the test's duration, so only a new leader can trigger the retries. */
   @Test
-  void newLeaderTriggersRetries() throws Exception {
-    try (RetrySchedule retries = new RetrySchedule()) {
+  void newLeaderTriggersRetries() {
+    ManualRuntime time = new ManualRuntime(1);
+    try (RetrySchedule retries = new RetrySchedule(time)) {
       long term = retries.leaderTerm();
-      CompletableFuture<Void> early = new CompletableFuture<>();
-      retries.onNewLeader(term, TimeUnit.HOURS.toNanos(1), () -> early.complete(null));
+      CompletableFuture<Void> early = retries.pause(Duration.ofHours(1), term);
       retries.onLeader(7);
-      early.get(20, TimeUnit.SECONDS);
+      time.runDueTasks();
+      assertThat(early).isDone();
 
-      CompletableFuture<Void> late = new CompletableFuture<>();
-      retries.onNewLeader(term, TimeUnit.HOURS.toNanos(1), () -> late.complete(null));
-      late.get(20, TimeUnit.SECONDS);
+      CompletableFuture<Void> late = retries.pause(Duration.ofHours(1), term);
+      time.runDueTasks();
+      assertThat(late).isDone();
 
-      AtomicInteger runs = new AtomicInteger();
-      retries.onNewLeader(retries.leaderTerm(), TimeUnit.HOURS.toNanos(1), runs::incrementAndGet);
+      CompletableFuture<Void> next = retries.pause(Duration.ofHours(1), retries.leaderTerm());
       retries.onLeader(7); // not a new term
-      assertThat(runs).hasValue(0);
+      time.runDueTasks();
+      assertThat(next).isNotDone();
     }
   }
 
@@ -130,7 +134,11 @@ final class RequestRouterTest {
     router.close();
     router =
         new RequestRouter(
-            replica, 1, new MemberId(2), new RequestRouter.Limits(limit, Duration.ofSeconds(30)));
+            runtime,
+            replica,
+            1,
+            new MemberId(2),
+            new RequestRouter.Limits(limit, Duration.ofSeconds(30)));
     replica.answers.add(committed());
     assertThat(router.propose(putOf(1000)).get(20, TimeUnit.SECONDS)).isSameAs(DONE);
     failsWith(KvError.REQUEST_TOO_LARGE, router.propose(putOf(1001)));
@@ -159,7 +167,7 @@ final class RequestRouterTest {
 
   private RequestRouter routerWith(Duration timeout) {
     return new RequestRouter(
-        replica, 1, new MemberId(2), new RequestRouter.Limits(1 << 20, timeout));
+        runtime, replica, 1, new MemberId(2), new RequestRouter.Limits(1 << 20, timeout));
   }
 
   private CompletableFuture<KvResult> propose() {

@@ -14,13 +14,15 @@ import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The rules of compaction. */
 class CompactionRulesTest {
+  private final ManualRuntime runtime = new ManualRuntime(1);
   private final KvFixture kv = new KvFixture();
 
   @AfterEach
@@ -118,7 +120,9 @@ class CompactionRulesTest {
     kv.machine.flush();
     try (KvStateMachine restarted =
         KvStateMachine.on(kv.store.afterCrash(), KvStateConfig.DEFAULT)) {
-      assertThat(restarted.compactionDone(3_001)).succeedsWithin(1, TimeUnit.MINUTES);
+      BackgroundCompaction.start(runtime, restarted);
+      runtime.advance(Duration.ofMinutes(1));
+      assertThat(restarted.compactionDone(3_001)).isCompleted();
       assertThat(restarted.hashKv(0)).isEqualTo(kv.machine.hashKv(0));
     }
   }

@@ -16,6 +16,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.Snapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -31,17 +32,18 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Concurrent reads while commands are applied, history is removed, a snapshot is restored, and the state is closed. */
 class ConcurrentReadTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(
-              true, new CompactionConfig(10, 16, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
+      new KvStateConfig(new CompactionConfig(10, 16, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
           .withRangeCache(1 << 14, 2);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   @TempDir Path dir;
 
   @Test
@@ -49,6 +51,7 @@ class ConcurrentReadTest {
     RecordedLog log = new RecordedLog(51, 1_500);
     ExecutorService readers = Executors.newFixedThreadPool(3);
     try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
+      BackgroundCompaction.start(runtime, machine);
       List<Future<Long>> done = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         done.add(readers.submit(readUntilClosed(machine)));
@@ -116,6 +119,7 @@ class ConcurrentReadTest {
   void openViewDelaysCloseAndStaysReadable() throws Exception {
     RecordedLog log = new RecordedLog(52, 100);
     KvStateMachine machine = KvStateMachine.open(dir, CONFIG);
+    BackgroundCompaction.start(runtime, machine);
     log.applyAllThrough(machine, 10, 100);
     ReadView view = machine.view();
     ExecutorService closer = Executors.newSingleThreadExecutor();

@@ -81,15 +81,12 @@ class CrashTest {
   @Test
   void crashedHeapStoreLosesUnflushedWrites() {
     HeapStore store = new HeapStore();
-    KvStateMachine machine =
-        KvStateMachine.on(store, KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+    KvStateMachine machine = KvStateMachine.on(store, KvStateConfig.DEFAULT);
     RecordedLog log = new RecordedLog(5, 60);
     log.applyAllThrough(machine, 7, 30);
     assertThat(machine.flush().index()).isEqualTo(30);
     log.applyAllThrough(machine, 7, 60);
-    try (KvStateMachine restarted =
-        KvStateMachine.on(
-            store.afterCrash(), KvStateConfig.DEFAULT.withoutBackgroundCompaction())) {
+    try (KvStateMachine restarted = KvStateMachine.on(store.afterCrash(), KvStateConfig.DEFAULT)) {
       assertThat(restarted.lastApplied().index()).isEqualTo(30);
       log.applyAllThrough(restarted, 11, 60);
       assertThat(restarted.hashKv(0)).isEqualTo(machine.hashKv(0));

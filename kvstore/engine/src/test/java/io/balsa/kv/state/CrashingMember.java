@@ -1,6 +1,7 @@
 package io.balsa.kv.state;
 
 import io.balsa.kv.state.history.CompactionConfig;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -12,7 +13,7 @@ import java.util.Random;
 final class CrashingMember {
   static final int CRASHED = 77;
   static final KvStateConfig CONFIG =
-      new KvStateConfig(true, new CompactionConfig(20, 31, Duration.ofMillis(1)), 1 << 16, 1 << 20);
+      new KvStateConfig(new CompactionConfig(20, 31, Duration.ofMillis(1)), 1 << 16, 1 << 20);
 
   private CrashingMember() {}
 
@@ -21,6 +22,7 @@ final class CrashingMember {
     RecordedLog log = new RecordedLog(Long.parseLong(args[1]), Integer.parseInt(args[2]));
     Random random = new Random(Long.parseLong(args[3]));
     KvStateMachine machine = KvStateMachine.open(Path.of(args[0]), CONFIG);
+    BackgroundCompaction.start(new ThreadRuntime(), machine);
     int runs = 1 + random.nextInt(60);
     for (int i = 0; i < runs && machine.lastApplied().index() < log.size(); i++) {
       log.applyRun(machine, 1 + random.nextInt(12), log.size());

@@ -16,17 +16,15 @@ import org.jspecify.annotations.Nullable;
 public final class HiddenKeyBug {
   private HiddenKeyBug() {}
 
-  public static KvStateMachine open(Path dir, KvStateConfig config, String missing) {
+  public static OrderedStore open(Path dir, KvStateConfig config, String missing) {
     RocksStore store = RocksStore.open(dir, config.storeSettings());
     byte[] row = Tables.latest(ByteString.copyFromUtf8(missing));
-    OrderedStore hiding =
-        proxy(
-            OrderedStore.class,
-            (method, args) -> {
-              Object answer = call(method, store, args);
-              return answer instanceof StoreSnapshot snapshot ? hiding(snapshot, row) : answer;
-            });
-    return KvStateMachine.on(hiding, config);
+    return proxy(
+        OrderedStore.class,
+        (method, args) -> {
+          Object answer = call(method, store, args);
+          return answer instanceof StoreSnapshot snapshot ? hiding(snapshot, row) : answer;
+        });
   }
 
   private static StoreSnapshot hiding(StoreSnapshot snapshot, byte[] row) {

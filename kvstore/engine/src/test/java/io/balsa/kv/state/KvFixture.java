@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -31,10 +33,19 @@ import java.util.List;
 /** A state on the heap with helper methods for tests. */
 public final class KvFixture implements AutoCloseable {
   public static final KvStateConfig CONFIG =
-      new KvStateConfig(false, new CompactionConfig(1000, 500, Duration.ZERO), 1 << 16, 1 << 20);
+      new KvStateConfig(new CompactionConfig(1000, 500, Duration.ZERO), 1 << 16, 1 << 20);
 
   public final HeapStore store = new HeapStore();
-  public final KvStateMachine machine = KvStateMachine.on(store, CONFIG);
+  public final KvStateMachine machine =
+      KvStateMachine.on(
+          store,
+          CONFIG,
+          new ApplyHooks(
+              () -> ResultMemory.of(this.responseBytes),
+              () -> 0,
+              nanos -> {},
+              (commands, through, nanos) -> {}));
+  long responseBytes = CONFIG.memory().bytes(MemoryPlan.Part.RESPONSES);
   public long term = 3;
 
   public static ByteString bytes(String latin1) {

@@ -118,7 +118,7 @@ final class LargeValuesTest {
   @Test
   void transactionTakesEffectEvenIfItsResponseIsTooLarge() {
     fill();
-    kv.machine.limitResponses(() -> ResultMemory.of(VALUE_BYTES));
+    kv.responseBytes = VALUE_BYTES;
     RangeRequest all =
         RangeRequest.newBuilder()
             .setKey(KvFixture.bytes("k"))

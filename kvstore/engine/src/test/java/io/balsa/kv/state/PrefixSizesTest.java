@@ -6,9 +6,11 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.quota.PrefixSizes;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +51,7 @@ final class PrefixSizesTest {
     long largest = 0;
     try (KvStateMachine state = KvStateMachine.on(new HeapStore(), KvFixture.CONFIG)) {
       log.applyAllThrough(state, 10, 300);
-      try (PrefixSizes sizes = new PrefixSizes(state, prefixes)) {
+      try (PrefixSizes sizes = new PrefixSizes(runtime, state, prefixes)) {
         while (state.lastApplied().index() < log.size()) {
           log.applyRun(state, 3, log.size());
           for (ByteString prefix : prefixes) {
@@ -62,10 +64,12 @@ final class PrefixSizesTest {
     assertThat(largest).isPositive();
   }
 
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+
   @Test
   void revisionThatIsTooLargeForMemoryIsCounted() {
     try (KvFixture kv = new KvFixture();
-        PrefixSizes sizes = new PrefixSizes(kv.machine, Set.of(A))) {
+        PrefixSizes sizes = new PrefixSizes(runtime, kv.machine, Set.of(A))) {
       kv.put("a/1", "x");
       kv.put("a/2", "x".repeat(33 << 20));
       awaitBytes(sizes, A, 4 + 3 + (33 << 20));
@@ -76,7 +80,7 @@ final class PrefixSizesTest {
   void restoredStateIsMeasured() throws IOException {
     try (KvFixture source = new KvFixture();
         KvFixture target = new KvFixture();
-        PrefixSizes sizes = new PrefixSizes(target.machine, Set.of(A))) {
+        PrefixSizes sizes = new PrefixSizes(runtime, target.machine, Set.of(A))) {
       target.put("a/old", "value");
       source.put("b", "other");
       source.put("a/1", "x");

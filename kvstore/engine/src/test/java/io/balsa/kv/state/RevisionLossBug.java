@@ -19,7 +19,7 @@ import java.nio.file.Path;
 public final class RevisionLossBug {
   private RevisionLossBug() {}
 
-  public static KvStateMachine open(Path dir, KvStateConfig config) {
+  public static OrderedStore open(Path dir, KvStateConfig config) {
     OrderedStore store = RocksStore.open(dir, config.storeSettings());
     try (StoreSnapshot snapshot = store.snapshot()) {
       AppliedStateRow stored = AppliedStateRow.decode(snapshot.get(Tables.STATE));
@@ -33,7 +33,7 @@ public final class RevisionLossBug {
         store.write(forgotten);
       }
     }
-    return KvStateMachine.on(store, config);
+    return store;
   }
 
   /** The highest mod revision of an existing key. Deleted keys don't count. */

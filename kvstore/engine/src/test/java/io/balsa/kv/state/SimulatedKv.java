@@ -33,9 +33,8 @@ public final class SimulatedKv implements StateMachine<KvResult> {
   private final KvStateMachine state =
       KvStateMachine.on(
           new HeapStore(),
-          KvStateConfig.DEFAULT
-              .withoutBackgroundCompaction()
-              .withCompaction(new CompactionConfig(COMPACTED_ROWS, COMPACTED_ROWS, Duration.ZERO)));
+          KvStateConfig.DEFAULT.withCompaction(
+              new CompactionConfig(COMPACTED_ROWS, COMPACTED_ROWS, Duration.ZERO)));
 
   @Override
   public KvResult apply(EntryId id, Bytes command) {

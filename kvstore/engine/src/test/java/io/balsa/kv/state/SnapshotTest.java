@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
@@ -29,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, new CompactionConfig(50, 50, Duration.ZERO), 1 << 16, 1 << 20);
+      new KvStateConfig(new CompactionConfig(50, 50, Duration.ZERO), 1 << 16, 1 << 20);
   private static final RangeRequest EVERYTHING =
       RangeRequest.newBuilder()
           .setKey(ByteString.copyFrom(new byte[1]))
@@ -165,7 +168,15 @@ class SnapshotTest {
   /** Otherwise, a backup could be sent to a user whose deletion it contains. */
   @Test
   void backupWaitsUntilItsCommandsArePublished() throws Exception {
-    try (KvStateMachine source = KvStateMachine.open(dir.resolve("a"), CONFIG)) {
+    CompletableFuture<Void> written = new CompletableFuture<>();
+    ApplyHooks hooks =
+        new ApplyHooks(
+            () -> ResultMemory.of(1 << 20),
+            () -> 0,
+            nanos -> written.complete(null),
+            (commands, through, nanos) -> {});
+    try (KvStateMachine source =
+        KvStateMachine.on(RocksStore.open(dir, CONFIG.storeSettings()), CONFIG, hooks)) {
       FutureTask<Boolean> seesUser =
           new FutureTask<>(
               () -> {
@@ -173,13 +184,14 @@ class SnapshotTest {
                 return source.auth().user("ada").isPresent();
               });
       Thread backup = new Thread(seesUser);
-      source.onStoreWritten(
-          nanos -> {
-            backup.start();
-            while (!seesUser.isDone() && backup.getState() != Thread.State.BLOCKED) {
-              Thread.yield();
-            }
-          });
+      var unused =
+          written.thenRun(
+              () -> {
+                backup.start();
+                while (!seesUser.isDone() && backup.getState() != Thread.State.BLOCKED) {
+                  Thread.yield();
+                }
+              });
       source.apply(new EntryId(1, 1), CommandCodec.encode(AuthCommandBuilders.userAdd("ada")));
       assertThat(seesUser.get()).isTrue();
     }

@@ -8,6 +8,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,10 @@ final class StateBenchmark {
     command.getCompactionBuilder().setRevision(revision);
     Bytes encoded = CommandCodec.encode(command);
     machine.apply(new EntryId(1, machine.lastApplied().index() + 1), encoded);
-    machine.compactionDone(revision).join();
+    try (ThreadRuntime runtime = new ThreadRuntime()) {
+      BackgroundCompaction.start(runtime, machine);
+      machine.compactionDone(revision).join();
+    }
   }
 
   private static void reads(KvStateMachine machine, int keys) {

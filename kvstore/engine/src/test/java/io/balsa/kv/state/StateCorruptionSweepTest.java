@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * which the log can be replayed, or be rejected. {@code -Dsweep.cases=20000} runs more cases.
  */
 final class StateCorruptionSweepTest {
-  private static final KvStateConfig CONFIG = KvStateConfig.DEFAULT.withoutBackgroundCompaction();
+  private static final KvStateConfig CONFIG = KvStateConfig.DEFAULT;
 
   @TempDir private Path temporary;
 

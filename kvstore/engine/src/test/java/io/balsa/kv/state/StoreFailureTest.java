@@ -19,12 +19,12 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -35,12 +35,15 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class StoreFailureTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(true, new CompactionConfig(1000, 1000, Duration.ZERO), 1 << 16, 1 << 20);
+      new KvStateConfig(new CompactionConfig(1000, 1000, Duration.ZERO), 1 << 16, 1 << 20);
+
+  private final ManualRuntime runtime = new ManualRuntime(1);
 
   @Test
   void failedCompactionIsReportedAndRetried() throws Exception {
     FailingStore store = new FailingStore();
     try (KvStateMachine machine = KvStateMachine.on(store, CONFIG)) {
+      BackgroundCompaction.start(runtime, machine);
       apply(machine, KvCommand.newBuilder().setPut(KvFixture.putRequest("a", "1")));
       apply(machine, KvCommand.newBuilder().setPut(KvFixture.putRequest("a", "2")));
       store.beforeWrite =
@@ -53,10 +56,10 @@ final class StoreFailureTest {
       apply(
           machine,
           KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(3)));
-      assertThatThrownBy(() -> done.get(30, TimeUnit.SECONDS))
-          .hasCauseInstanceOf(StorageException.class);
+      assertThatThrownBy(() -> runtime.join(done)).hasCauseInstanceOf(StorageException.class);
       store.beforeWrite = writes -> {};
-      assertThat(machine.compactionDone(3)).succeedsWithin(Duration.ofSeconds(30));
+      runtime.advance(Duration.ofSeconds(30));
+      assertThat(machine.compactionDone(3)).isCompleted();
     }
   }
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class TombstoneFileTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(false, new CompactionConfig(700, 1_500, Duration.ZERO), 64 << 20, 8 << 20);
+      new KvStateConfig(new CompactionConfig(700, 1_500, Duration.ZERO), 64 << 20, 8 << 20);
   private static final int KEYS = 10;
   private static final int WRITES = 4_000;
 
@@ -125,7 +125,7 @@ final class TombstoneFileTest {
   @Test
   void sizeLevelsOffWhileKeysAreOverwritten() {
     Random random = new Random(1);
-    KvStateConfig config = KvStateConfig.DEFAULT.withoutBackgroundCompaction();
+    KvStateConfig config = KvStateConfig.DEFAULT;
     try (KvStateMachine machine = KvStateMachine.open(dir, config)) {
       long smallestLateSize = Long.MAX_VALUE;
       for (int round = 0; round < 16; round++) {

@@ -10,6 +10,7 @@ import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -88,6 +89,7 @@ class WatchHubRandomTest {
     final List<Client> clients = new ArrayList<>();
     final WatchHub hub;
     long now;
+    long progressAt;
     long events;
     long compacted;
     long progressCount;
@@ -101,7 +103,7 @@ class WatchHubRandomTest {
               store.source(),
               SMALL,
               revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-              () -> now);
+              new ManualRuntime(seed));
       for (int i = 0; i < 4; i++) {
         clients.add(new Client(hub));
       }
@@ -220,11 +222,11 @@ class WatchHubRandomTest {
     }
 
     private boolean runHubOnce() {
-      try {
-        return hub.runOnce(0);
-      } catch (InterruptedException e) {
-        throw new AssertionError("unexpected interrupt", e);
+      if (now - progressAt >= SMALL.progressInterval().toNanos()) {
+        progressAt = now;
+        hub.onProgressDue();
       }
+      return hub.runOnce();
     }
 
     void check() {

@@ -18,6 +18,7 @@ import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,9 +32,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the responses to single watchers. The hub runs on the test's thread. */
 class WatchHubTest {
+  private final ManualRuntime runtime = new ManualRuntime(1);
   private final FakeHistory history = new FakeHistory();
   private final RecordingSink sink = new RecordingSink();
-  private long now;
+
   private long nanosPerRead;
   private final MemoryBudget responseMemory = new MemoryBudget(4 << 20);
   private final MemoryBudget watchMemory = new MemoryBudget(1 << 20);
@@ -45,7 +47,8 @@ class WatchHubTest {
         history,
         config,
         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-        () -> now + history.reads() * nanosPerRead,
+        runtime.lane("hub"),
+        () -> history.reads() * nanosPerRead,
         new ClientMemory(
             responseMemory,
             MemoryBudget.UNLIMITED,
@@ -62,12 +65,8 @@ class WatchHubTest {
   }
 
   private void runHub() {
-    try {
-      while (hub.runOnce(0)) {
-        assertThat(hub.core().position()).isGreaterThanOrEqualTo(1);
-      }
-    } catch (InterruptedException e) {
-      throw new AssertionError("unexpected interrupt", e);
+    while (hub.runOnce()) {
+      assertThat(hub.core().position()).isGreaterThanOrEqualTo(1);
     }
   }
 
@@ -169,7 +168,8 @@ class WatchHubTest {
     create("a", request -> request.setStartRevision(4).setProgressNotify(true));
     write(history.put("a", "2"));
     write(history.put("a", "3"));
-    now += Duration.ofMinutes(11).toNanos();
+    hub.start();
+    runtime.advance(Duration.ofMinutes(11));
     runHub();
     requestProgress();
     assertThat(sink.responses).hasSize(1);
@@ -371,7 +371,8 @@ class WatchHubTest {
     create("b", request -> request.setProgressNotify(true));
     create("b", request -> request);
     write(history.put("a", "1"));
-    now += Duration.ofMinutes(10).toNanos();
+    hub.start();
+    runtime.advance(Duration.ofMinutes(10));
     runHub();
     assertThat(sink.responses).hasSize(5);
     assertThat(last().getWatchId()).isEqualTo(1);
@@ -500,7 +501,7 @@ class WatchHubTest {
               .build());
     }
     nanosPerRead = Duration.ofMillis(2).toNanos();
-    boolean options = hub.runOnce(0);
+    boolean options = hub.runOnce();
     assertThat(options).isTrue();
     assertThat(history.reads()).isEqualTo(3);
     runHub();
@@ -524,7 +525,7 @@ class WatchHubTest {
                     .setKey(ByteString.copyFromUtf8("a"))
                     .setStartRevision(2))
             .build());
-    hub.start();
+    runtime.runDueTasks();
     assertThat(hub.stopped())
         .failsWithin(Duration.ofSeconds(30))
         .withThrowableThat()

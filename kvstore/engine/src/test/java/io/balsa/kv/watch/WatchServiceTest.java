@@ -16,6 +16,7 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.Status;
@@ -32,6 +33,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,14 +41,14 @@ import org.junit.jupiter.api.Test;
 class WatchServiceTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final WatchHub hub =
       new WatchHub(
           state.events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-          System::nanoTime);
+          runtime);
   private final Server server =
       InProcessServerBuilder.forName("watch")
           .addService(new WatchService(hub, WatchAuthorizer.ALLOW_ALL).definition())

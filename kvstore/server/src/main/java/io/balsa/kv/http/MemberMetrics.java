@@ -1,16 +1,13 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.admin.CallTimers;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.http.latency.SlowApplyLog;
 import io.balsa.kv.http.latency.SlowRequestLog;
-import io.balsa.kv.http.metrics.DiskMetrics;
-import io.balsa.kv.http.metrics.PeerMetrics;
 import io.balsa.kv.http.metrics.PrefixMetrics;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.admin.Activity;
 import io.balsa.kv.proto.admin.MemberDetails;
-import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
@@ -20,8 +17,6 @@ import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.CacheSizes;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.transport.netty.NettyTransport;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.Gauge;
@@ -36,55 +31,44 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
-import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** The Prometheus metrics of a member. As in etcd, the names of some gauges end in {@code _total}. Thread-safe. */
 public final class MemberMetrics {
   private static final List<AlarmType> ALARMS = List.of(AlarmType.NOSPACE, AlarmType.CORRUPT);
 
-  private final PrometheusRegistry registry = new PrometheusRegistry();
+  private final PrometheusRegistry registry;
   private final MemberContext member;
   private final long quotaBytes;
-  private final PrefixQuotas prefixQuotas;
-  private final BooleanSupplier isReady;
+  private final Engine engine;
   private final SlowApplyLog slowApplies;
   private final CallMetrics calls;
-  private final DiskMetrics disk;
+
   private final Counter leaderChanges;
-  private final AtomicReference<Optional<NodeId>> lastLeader =
-      new AtomicReference<>(Optional.empty());
+
   private boolean gaugesAdded; // Guarded by this.
 
   /** @param isExtensive whether to measure the duration of calls */
   public MemberMetrics(
-      MemberContext member,
+      Engine engine,
+      PrometheusRegistry registry,
       long quotaBytes,
-      PrefixQuotas prefixQuotas,
-      BooleanSupplier isReady,
       boolean isExtensive,
-      CallTimers timers,
       SlowRequestLog slowRequests,
       SlowApplyLog slowApplies) {
-    this.member = member;
+    this.engine = engine;
+    this.registry = registry;
+    this.member = engine.context();
     this.quotaBytes = quotaBytes;
-    this.prefixQuotas = prefixQuotas;
-    this.isReady = isReady;
     this.slowApplies = slowApplies;
-    calls = new CallMetrics(registry, isExtensive, timers, slowRequests);
-    disk = new DiskMetrics(registry);
-    member.state().onStoreWritten(disk::onStoreWritten);
-    member.state().setApplyTimer(slowApplies);
+    calls = new CallMetrics(registry, isExtensive, engine.timers(), slowRequests);
     leaderChanges =
         Counter.builder()
             .name("etcd_server_leader_changes_seen_total")
             .help("Number of leader changes.")
             .register(registry);
-    member.replica().addListener(this::onStatus);
   }
 
   /** Returns the interceptor that counts calls. It must be the first interceptor of a call. */
@@ -92,32 +76,26 @@ public final class MemberMetrics {
     return calls;
   }
 
-  public DiskMetrics disk() {
-    return disk;
+  public void onLeaderChange() {
+    leaderChanges.inc();
   }
 
-  /** Adds the metrics of a transport. Must be called once. */
-  public PeerMetrics addPeers(NettyTransport transport, MemberId self) {
-    return new PeerMetrics(transport, self, registry);
-  }
-
-  /** Adds the metrics of a member's details. Must be called once. */
-  public void addDetails(Supplier<MemberDetails> details) {
+  private void addDetails() {
     gauge(
         "etcd_debugging_mvcc_watcher_total",
         "Number of open watches.",
-        () -> details.get().getWatches());
+        () -> engine.details().getWatches());
     gauge(
         "balsa_leases",
         "Number of leases on the leader, 0 elsewhere.",
-        () -> details.get().getLeases());
+        () -> engine.details().getLeases());
     GaugeWithCallback.builder()
         .name("balsa_operation_duration_seconds")
         .help("Durations of clients' reads and writes and of flushes of the log, in the last 10 s.")
         .labelNames("operation", "quantile")
         .callback(
             gauge -> {
-              MemberDetails now = details.get();
+              MemberDetails now = engine.details();
               reportDurations(gauge, "read", now.getReads());
               reportDurations(gauge, "write", now.getWrites());
               reportDurations(gauge, "log_flush", now.getLogFlushes());
@@ -145,11 +123,12 @@ public final class MemberMetrics {
 
   private void addGauges() {
     addIdentity(member.self());
+    addDetails();
     addRaft(member.router(), member::isLearner);
     gauge(
         "balsa_server_ready",
         "Whether this member has caught up since its start, and serves clients.",
-        () -> isReady.getAsBoolean() ? 1 : 0);
+        () -> engine.gate().isOpen() ? 1 : 0);
     gauge(
         "balsa_server_pending_voters",
         "Members that are listed as voters, but count towards no quorum until they have caught up.",
@@ -164,8 +143,8 @@ public final class MemberMetrics {
     if (member.traffic().isEnabled()) {
       PrefixMetrics.add(member.traffic(), registry);
     }
-    if (!prefixQuotas.quotas().isEmpty()) {
-      PrefixMetrics.add(prefixQuotas, registry);
+    if (!engine.prefixQuotas().quotas().isEmpty()) {
+      PrefixMetrics.add(engine.prefixQuotas(), registry);
     }
     ProcessMetrics.builder().register(registry);
     JvmRuntimeInfoMetric.builder().register(registry);
@@ -173,13 +152,6 @@ public final class MemberMetrics {
     JvmBufferPoolMetrics.builder().register(registry);
     JvmGarbageCollectorMetrics.builder().register(registry);
     JvmThreadsMetrics.builder().register(registry);
-  }
-
-  private void onStatus(NodeStatus status) {
-    Optional<NodeId> before = lastLeader.getAndSet(status.leader());
-    if (status.leader().isPresent() && !status.leader().equals(before)) {
-      leaderChanges.inc();
-    }
   }
 
   private void addIdentity(MemberId self) {

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.kv.server.tls.MemberTls;

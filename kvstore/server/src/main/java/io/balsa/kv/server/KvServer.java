@@ -1,14 +1,16 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.api.KvException;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpHandler;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.InProcessChannel;
+import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
@@ -28,18 +30,15 @@ import io.balsa.raft.model.StorageException;
 import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URI;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,15 +49,14 @@ import org.slf4j.LoggerFactory;
 public final class KvServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KvServer.class);
 
-  private static final long PUBLISH_RETRY_MILLIS = 200;
-
   private final ServerConfig config;
   private final MemberIdentity self;
   private final ResourceStack resources;
   private final LocalMember member;
+  private final MemberContext context;
   private final InProcessChannel inProcess;
-  private final CompletableFuture<Void> ready = new CompletableFuture<>();
-  private volatile boolean closing;
+  private final CompletableFuture<Void> ready;
+  private boolean closing; // Guarded by this.
 
   /**
    * Starts a member. Damaged data is repaired first, unless self-repair is disabled.
@@ -130,16 +128,20 @@ public final class KvServer implements AutoCloseable {
     MemberTls tls = certificates.orElseGet(() -> MemberTls.in(directory.path(), config));
     peerSocket.close(); // The transport binds the same port again.
     this.member = new LocalMember(config, components, self, directory, tls, resources);
+    Engine engine = member.engine();
+    this.context = engine.context();
+    this.ready = engine.ready().thenRun(this::logReady);
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
-    List<ServerServiceDefinition> services = member.services();
+    List<ServerServiceDefinition> services = member.services(resources);
     HttpEndpoint endpoint =
         new HttpEndpoint(
+            context.runtime(),
             config.http(),
             services,
-            member.health(),
+            new MemberHealth(context, engine.gate()),
             member.metrics(),
-            member.memory().responses());
+            context.memory().responses());
     resources.add("the HTTP endpoint", endpoint::close);
     ClientLimits limits = clientLimits();
     serveHttp(metrics.secured(tls), endpoint.monitoring(), limits.forMonitoring());
@@ -155,7 +157,7 @@ public final class KvServer implements AutoCloseable {
     this.inProcess = serveInProcess(services);
     // Closing the client port waits for open calls. Streams never end on their own, so they are
     // ended first.
-    member.addStreams(resources);
+    engine.addStreams(resources);
     resources.add("the acceptor of client connections", port::stopAccepting);
     log.info(
         "member {} ({}) of cluster {} listens for clients on {}",
@@ -189,8 +191,8 @@ public final class KvServer implements AutoCloseable {
         ClientLimits.of(
             config.memory(),
             config.descriptors().clientConnections(),
-            member.memory(),
-            member.scheduler(),
+            context.memory(),
+            context.scheduler(),
             config.clientPort().messageBytesMax());
     log.info(
         "memory plan: {}; up to {} client connections and {} calls, with a limit of {} open files",
@@ -214,9 +216,7 @@ public final class KvServer implements AutoCloseable {
 
   /** Serves clients in this JVM. Their callbacks may block, so the number of threads is unlimited. */
   private InProcessChannel serveInProcess(List<ServerServiceDefinition> services) {
-    ExecutorService callbacks =
-        Executors.newCachedThreadPool(new DefaultThreadFactory("balsa-client", true));
-    resources.add("the threads of in-process clients", callbacks::shutdown);
+    Executor callbacks = context.runtime().pool("balsa-client", Integer.MAX_VALUE);
     InProcessChannel channel = new InProcessChannel(services, List.of(), callbacks);
     resources.add("the in-process clients", channel::close);
     return channel;
@@ -232,9 +232,6 @@ public final class KvServer implements AutoCloseable {
 
   /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
   public void publish() {
-    if (config.servesAfterReplay()) {
-      member.serveAfterReplay();
-    }
     Member published =
         Member.newBuilder()
             .setID(self.member().value())
@@ -242,25 +239,12 @@ public final class KvServer implements AutoCloseable {
             .addAllPeerURLs(MemberUrls.texts(config.urls().advertisePeer()))
             .addAllClientURLs(MemberUrls.texts(config.urls().advertiseClient()))
             .build();
-    var unused = member.publish(published).whenComplete((done, failure) -> onPublished(failure));
+    member.engine().publish(published);
   }
 
-  private void onPublished(@Nullable Throwable failure) {
-    if (failure == null) {
-      member.onReady();
-      log.info("ready to serve client requests");
-      config.consoleUrl().ifPresent(url -> log.info("web console: {}", url));
-      ready.complete(null);
-    } else if (closing || member.stopped().isDone()) {
-      ready.completeExceptionally(failure);
-    } else {
-      log.warn(
-          "{}: {}. Retrying",
-          member.health().refusal().orElse("not ready"),
-          KvException.unwrap(failure).getMessage());
-      CompletableFuture.delayedExecutor(PUBLISH_RETRY_MILLIS, TimeUnit.MILLISECONDS)
-          .execute(this::publish);
-    }
+  private void logReady() {
+    log.info("ready to serve client requests");
+    config.consoleUrl().ifPresent(url -> log.info("web console: {}", url));
   }
 
   /** Completes when this member has caught up with a leader and can serve clients. */
@@ -287,7 +271,7 @@ public final class KvServer implements AutoCloseable {
   }
 
   RaftNode<KvResult> node() {
-    return member.node();
+    return context.node();
   }
 
   /** Transfers leadership, stops accepting connections and closes all resources. Idempotent. */
@@ -305,13 +289,13 @@ public final class KvServer implements AutoCloseable {
 
   /** Transfers leadership while this member still serves requests, because the other members forward some to it. */
   private void transferLeadership() {
-    if (!member.node().status().isLeader()) {
+    if (!context.node().status().isLeader()) {
       return;
     }
     Failpoints.at(KvFailpoint.STOP_BEFORE_TRANSFER);
     try {
       long millisMax = config.raft().electionTimeout().toMillis();
-      member.node().transferLeadership().get(millisMax, TimeUnit.MILLISECONDS);
+      context.node().transferLeadership().get(millisMax, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       log.info(
           "stopping without a leadership transfer; the other members will elect a leader: {}",

@@ -5,6 +5,8 @@ import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.RocksStore;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,8 +28,8 @@ public interface MemberComponents {
     return MemberLogStore.at(dir);
   }
 
-  default KvStateMachine state(Path dir, KvStateConfig config) {
-    return KvStateMachine.open(dir, config);
+  default OrderedStore store(Path dir, KvStateConfig config) {
+    return RocksStore.open(dir, config.storeSettings());
   }
 
   default EventSource events(KvStateMachine state) {

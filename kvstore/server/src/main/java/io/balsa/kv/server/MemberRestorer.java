@@ -22,6 +22,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
@@ -189,10 +190,11 @@ public final class MemberRestorer {
     MemberIdentity identity =
         new MemberIdentity(clusterId, self, config.name(), BootstrapInfo.restored(cluster));
     try (DataDirectory directory = DataDirectory.open(staging, identity)) {
-      try {
+      try (ThreadRuntime runtime = new ThreadRuntime()) {
         List<Alarm> alarms = saved.alarms();
         long revision =
             saved.createState(
+                runtime,
                 directory.state(),
                 config.state(),
                 progress,

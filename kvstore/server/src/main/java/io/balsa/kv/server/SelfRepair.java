@@ -34,14 +34,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a member whose data is damaged with a new member that has the same name and URLs. The new member copies the
- * data from the other members. Blocks for half a minute at most.
+ * data from the other members. Blocks: it sends two requests, and repeats each in rounds over all other members until 20 s
+ * have passed. In a round, each silent member costs 5 s, and two election timeouts more for the second request.
  */
 public final class SelfRepair {
   /*
@@ -68,7 +69,7 @@ public final class SelfRepair {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
-  private static final long RETRY_MILLIS = 250;
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
   /** The maximum number of repairs within {@link #REPAIRS_PERIOD}. More repairs indicate a failing disk. */
   private static final int REPAIRS_MAX = 2;
@@ -264,9 +265,7 @@ public final class SelfRepair {
           failures.add(peer + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage());
         }
       }
-      CompletableFuture.runAsync(
-              () -> {}, CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS))
-          .join();
+      LockSupport.parkNanos(RETRY_PAUSE.toNanos());
     } while (clock.instant().isBefore(deadline));
     throw onTimeout.apply(String.join("; ", failures));
   }

@@ -14,7 +14,7 @@ import io.balsa.kv.server.MemberComponents;
 import io.balsa.kv.server.TestCluster;
 import io.balsa.kv.state.HiddenKeyBug;
 import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.raft.model.DataCorruptionException;
 import io.grpc.Channel;
 import java.nio.file.Path;
@@ -46,10 +46,8 @@ final class ConsistencyCheckerTest {
       }
 
       @Override
-      public KvStateMachine state(Path dir, KvStateConfig config) {
-        return isFaulty
-            ? HiddenKeyBug.open(dir, config, COUNTER)
-            : MemberComponents.DEFAULT.state(dir, config);
+      public OrderedStore store(Path dir, KvStateConfig config) {
+        return isFaulty ? HiddenKeyBug.open(dir, config, COUNTER) : DEFAULT.store(dir, config);
       }
     };
   }

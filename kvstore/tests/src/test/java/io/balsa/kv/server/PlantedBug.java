@@ -14,6 +14,7 @@ import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.rows.HistoryPosition;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.LogStore;
@@ -62,7 +63,7 @@ enum PlantedBug implements MemberComponents {
   /** A restarted store continues from the newest revision of an existing key instead of the last revision. */
   REVISION_NOT_RESTORED {
     @Override
-    public KvStateMachine state(Path dir, KvStateConfig config) {
+    public OrderedStore store(Path dir, KvStateConfig config) {
       return RevisionLossBug.open(dir, config);
     }
   },

@@ -28,6 +28,7 @@ import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchService;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -42,6 +43,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,14 +56,14 @@ final class WatchFanOutTest {
       new ClientPort.Settings(
           1024, 100, Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20));
 
-  private final KvStateMachine state =
-      KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT.withoutBackgroundCompaction());
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final WatchHub hub =
       new WatchHub(
           state.events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-          System::nanoTime);
+          runtime);
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private ClientPort port;
   private ManagedChannel channel;

@@ -19,6 +19,7 @@ import io.balsa.kv.watch.WatchSink;
 import io.balsa.kv.watch.WatchStream;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,6 +44,7 @@ public class WatchBenchmark {
   private static final int WATCHERS = 1_000;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
+  private final ThreadRuntime runtime = new ThreadRuntime();
   private final Path dir = Trees.temporary("balsa-micro-");
   private final KvStateMachine state = KvStateMachine.open(dir, KvStateConfig.DEFAULT);
   private final WatchHub hub =
@@ -50,7 +52,7 @@ public class WatchBenchmark {
           state.events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
-          System::nanoTime);
+          runtime);
   private final Semaphore delivered = new Semaphore(0);
   private long index;
 
@@ -104,6 +106,7 @@ public class WatchBenchmark {
   public void close() {
     hub.close();
     state.close();
+    runtime.close();
     Trees.delete(dir);
   }
 

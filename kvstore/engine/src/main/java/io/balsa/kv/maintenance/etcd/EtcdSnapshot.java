@@ -12,6 +12,7 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateImporter;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -22,8 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
@@ -155,16 +155,17 @@ public final class EtcdSnapshot implements SavedState {
   }
 
   @Override
-  public <T> T createState(Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
+  public <T> T createState(
+      RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
       throws IOException {
     // The hash is computed at the same time, because that takes as long as reading the pages.
     isCancelled = false;
-    ExecutorService hasher = Executors.newSingleThreadExecutor();
+    Executor hasher = runtime.lane("kv-import-hash");
     CompletableFuture<Boolean> isIntact = CompletableFuture.supplyAsync(this::matchesHash, hasher);
     try {
       reading(
           () -> {
-            importInto(directory, config, progress, isIntact);
+            importInto(runtime, directory, config, progress, isIntact);
             return directory;
           });
       try {
@@ -176,7 +177,6 @@ public final class EtcdSnapshot implements SavedState {
     } finally {
       isCancelled = true;
       isIntact.handle((result, failure) -> true).join(); // It reads the file, which is closed next.
-      hasher.shutdown();
     }
   }
 
@@ -196,10 +196,14 @@ public final class EtcdSnapshot implements SavedState {
   }
 
   private void importInto(
-      Path directory, KvStateConfig config, Progress progress, CompletableFuture<Boolean> isIntact)
+      RaftRuntime runtime,
+      Path directory,
+      KvStateConfig config,
+      Progress progress,
+      CompletableFuture<Boolean> isIntact)
       throws IOException {
     Compaction compaction = database.readCompaction();
-    try (StateImporter state = StateImporter.create(directory, config)) {
+    try (StateImporter state = StateImporter.create(runtime, directory, config)) {
       state.setAuth(database.readAuth());
       database.readLeases(state::addLease);
       ImportProgress events = new ImportProgress(progress, file.pageBytesInUse());

@@ -2,6 +2,7 @@ package io.balsa.kv.maintenance.snapshot;
 
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +42,8 @@ public interface SavedState extends AutoCloseable {
    * @param use works with the new state. May run while the rest of the file is verified
    * @throws SnapshotException if the file is damaged; the caller must then delete the directory
    */
-  <T> T createState(Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
+  <T> T createState(
+      RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
       throws IOException;
 
   @Override

@@ -5,6 +5,7 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -147,7 +148,8 @@ public final class SnapshotArchive implements SavedState {
   }
 
   @Override
-  public <T> T createState(Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
+  public <T> T createState(
+      RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
       throws IOException {
     StateFiles.create(directory, this::extractDatabase);
     return use.get();

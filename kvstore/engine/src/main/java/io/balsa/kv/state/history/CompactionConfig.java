@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param scanRows the number of events that one step scans
  * @param removalRows the number of removable events that are collected before they are deleted together
- * @param pause the time between two steps of the background thread
+ * @param pause the time between two steps in the background
  */
 public record CompactionConfig(int scanRows, int removalRows, Duration pause) {
   public static final CompactionConfig DEFAULT =

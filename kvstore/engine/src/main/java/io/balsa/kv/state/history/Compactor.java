@@ -114,8 +114,13 @@ public final class Compactor {
    * checksum.
    */
   public boolean step() {
-    storeHash();
-    return removeBatch();
+    try {
+      storeHash();
+      return removeBatch();
+    } catch (RuntimeException | Error e) {
+      waiters.fail(e); // The history remains until a retry succeeds, which may take long.
+      throw e;
+    }
   }
 
   /**
@@ -156,7 +161,7 @@ public final class Compactor {
         : OptionalLong.empty();
   }
 
-  synchronized boolean hasWork() {
+  private boolean hasWork() {
     return !closed && removedBefore < publisher.state().compacted();
   }
 
@@ -258,10 +263,6 @@ public final class Compactor {
   /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */
   public CompletableFuture<Void> whenRemoved(long revision) {
     return waiters.add(revision);
-  }
-
-  void failWaiters(Throwable failure) {
-    waiters.fail(failure);
   }
 
   /** Prevents further steps and fails the futures of all waiting callers. No step writes after this method returns. */

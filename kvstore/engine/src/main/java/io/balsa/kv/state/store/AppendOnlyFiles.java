@@ -7,8 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompressionType;
 import org.rocksdb.EnvOptions;
@@ -41,8 +40,8 @@ public final class AppendOnlyFiles implements AutoCloseable {
   private final Options options;
   private final List<String> files = new ArrayList<>();
 
-  /** The common pool may have only one thread, which other tasks can occupy for long. */
-  private final ExecutorService finisher = Executors.newSingleThreadExecutor();
+  /** Flushes complete files. */
+  private final Executor finisher;
 
   /** Writes the last file; null between two files. */
   private @Nullable SstFileWriter writer;
@@ -60,7 +59,8 @@ public final class AppendOnlyFiles implements AutoCloseable {
   private boolean isCompressible;
 
   /** Takes ownership of the caller's reference to the database. */
-  AppendOnlyFiles(RocksDatabase database) {
+  AppendOnlyFiles(RocksDatabase database, Executor finisher) {
+    this.finisher = finisher;
     this.database = database;
     this.options = database.appendOnlyFileOptions();
   }
@@ -153,7 +153,7 @@ public final class AppendOnlyFiles implements AutoCloseable {
     try {
       long unused = awaitPreviousFile();
     } finally {
-      finisher.shutdown();
+
       if (writer != null) {
         writer.close();
       }

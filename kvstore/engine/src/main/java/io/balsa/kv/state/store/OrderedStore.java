@@ -5,7 +5,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongConsumer;
 
 /**
  * An ordered key-value store on the heap or on disk. Any thread may call {@link #snapshot} and {@link #write}. Writes
@@ -21,9 +20,6 @@ public interface OrderedStore extends AutoCloseable {
   default CompletableFuture<Void> damaged() {
     return new CompletableFuture<>();
   }
-
-  /** Passes the duration of each further write, in nanoseconds, to a listener. Stores on the heap ignore it. */
-  default void onWritten(LongConsumer nanos) {}
 
   StoreSnapshot snapshot();
 

@@ -11,8 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +36,6 @@ public final class RocksStore implements OrderedStore {
 
   /** The active database; null after {@link #close}. */
   private volatile @Nullable RocksDatabase database;
-
-  private volatile LongConsumer writeDurations = nanos -> {};
 
   private RocksStore(StoreDirectory directory, RocksSettings settings) {
     this.directory = directory;
@@ -115,11 +113,6 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
-  public void onWritten(LongConsumer nanos) {
-    writeDurations = nanos;
-  }
-
-  @Override
   public StoreSnapshot snapshot() {
     return new RocksStoreSnapshot(retainActive());
   }
@@ -128,9 +121,7 @@ public final class RocksStore implements OrderedStore {
   public void write(StoreWrites writes) {
     RocksDatabase active = retainActive();
     try {
-      long start = System.nanoTime();
       active.write(writes);
-      writeDurations.accept(System.nanoTime() - start);
     } finally {
       active.release();
     }
@@ -171,8 +162,8 @@ public final class RocksStore implements OrderedStore {
   }
 
   /** Returns a writer for the append-only table, which must be empty. The caller must close it. */
-  public AppendOnlyFiles appendOnlyFiles() {
-    return new AppendOnlyFiles(retainActive());
+  public AppendOnlyFiles appendOnlyFiles(Executor finisher) {
+    return new AppendOnlyFiles(retainActive(), finisher);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +41,7 @@ final class EtcdSnapshotTest {
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
   private static final int HASH_BYTES = 32;
 
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   @TempDir private Path dir;
 
   @ParameterizedTest
@@ -51,7 +54,7 @@ final class EtcdSnapshotTest {
       assertThat(snapshot.isFromEtcd()).isTrue();
       int unused =
           snapshot.createState(
-              dir.resolve("state"), KvFixture.CONFIG, (bytes, total) -> {}, () -> 0);
+              runtime, dir.resolve("state"), KvFixture.CONFIG, (bytes, total) -> {}, () -> 0);
     }
     try (KvStateMachine state = KvStateMachine.open(dir.resolve("state"), KvFixture.CONFIG);
         BboltFile database = BboltFile.open(file)) {
@@ -124,7 +127,8 @@ final class EtcdSnapshotTest {
     assertThat(state.auth().users()).containsOnlyKeys("ada", "root");
     assertThat(state.auth().user("ada").orElseThrow().getRolesList()).containsExactly("reader");
     assertThat(state.auth().role("reader").orElseThrow().getKeyPermissionCount()).isEqualTo(1);
-    try (Passwords passwords = new Passwords(4)) {
+    try (ThreadRuntime runtime = new ThreadRuntime()) {
+      Passwords passwords = new Passwords(runtime, 4);
       ByteString hash = state.auth().user("ada").orElseThrow().getPassword();
       assertThat(passwords.matches("pw-ada", hash, () -> false).join()).isTrue();
     }
@@ -163,6 +167,7 @@ final class EtcdSnapshotTest {
                 try (EtcdSnapshot snapshot = EtcdSnapshot.open(file, false)) {
                   int unused =
                       snapshot.createState(
+                          runtime,
                           state,
                           KvFixture.CONFIG,
                           (bytes, total) -> {},

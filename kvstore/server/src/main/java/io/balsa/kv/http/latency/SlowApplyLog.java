@@ -3,7 +3,7 @@ package io.balsa.kv.http.latency;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.LogLimiter;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.ApplyHooks;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs batches of commands that take longer than {@code --warning-apply-duration}. Any thread may call {@link #count}. */
-public final class SlowApplyLog implements KvStateMachine.ApplyTimer {
+public final class SlowApplyLog implements ApplyHooks.ApplyTimer {
   private static final Logger log = LoggerFactory.getLogger(SlowApplyLog.class);
 
   private final long limitNanos;

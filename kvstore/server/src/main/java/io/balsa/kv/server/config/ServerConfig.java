@@ -2,6 +2,7 @@ package io.balsa.kv.server.config;
 
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
+import io.balsa.kv.engine.EngineConfig;
 import io.balsa.kv.http.latency.SlowLimits;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
@@ -77,7 +78,8 @@ public record ServerConfig(
     ConsistencySettings consistency,
     SlowLimits slowLimits,
     QuotaSettings quotas,
-    Optional<Supplier<CallTracer>> tracing) {
+    Optional<Supplier<CallTracer>> tracing)
+    implements EngineConfig {
 
   /**
    * The URLs on which a member listens, and those that it advertises.
@@ -251,22 +253,26 @@ public record ServerConfig(
                 compactionBatch, CompactionConfig.DEFAULT.removalRows(), compactionPause));
   }
 
+  @Override
   public RequestRouter.Limits requestLimits() {
     return RequestRouter.Limits.of(clientPort.requestBytesMax(), raft.electionTimeout());
   }
 
+  @Override
   public QuotaConfig quota() {
     return QuotaConfig.of(quotaBytes, manualDisarm);
   }
 
+  @Override
   public WatchConfig watch() {
     return WatchConfig.of(memory)
         .withMaxRequestBytes(clientPort.requestBytesMax())
         .withProgressInterval(watchProgressInterval);
   }
 
+  @Override
   public ClusterService.Rules memberRules() {
-    return new ClusterService.Rules(strictReconfigCheck, maxLearners, requestLimits().timeout());
+    return new ClusterService.Rules(strictReconfigCheck, maxLearners);
   }
 
   private static Urls urls(Flags flags) {

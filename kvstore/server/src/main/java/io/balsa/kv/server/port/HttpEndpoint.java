@@ -13,19 +13,16 @@ import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.http.console.ConsolePages;
 import io.balsa.kv.http.debug.DebugPages;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.raft.spi.RaftRuntime;
 import io.grpc.ServerServiceDefinition;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 
-/** The HTTP/1.1 endpoints of a member and their threads. Opened and closed by the thread that runs the server. */
+/** The HTTP/1.1 endpoints of a member. Opened and closed by the thread that runs the server. */
 public final class HttpEndpoint implements AutoCloseable {
   private static final int THREADS = 2;
 
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(THREADS, new DefaultThreadFactory("kv-http", true));
   private final JsonGateway gateway;
   private final HttpHandler handler;
   private final HttpHandler monitoring;
@@ -54,11 +51,13 @@ public final class HttpEndpoint implements AutoCloseable {
   }
 
   public HttpEndpoint(
+      RaftRuntime runtime,
       Settings settings,
       List<ServerServiceDefinition> services,
       HealthSource member,
       MemberMetrics metrics,
       MemoryBudget responses) {
+    Executor threads = runtime.pool("kv-http", THREADS);
     this.gateway = new JsonGateway(services, threads, settings.messageBytesMax(), responses);
     HttpHandler metricsPage = new MetricsEndpoint(metrics, threads);
     HttpRoutes routes = new HttpRoutes().get("/version", new VersionEndpoint());
@@ -98,6 +97,5 @@ public final class HttpEndpoint implements AutoCloseable {
   @Override
   public void close() {
     gateway.close();
-    threads.shutdown(); // Queued tasks still run, so that clients receive responses.
   }
 }

@@ -1,4 +1,4 @@
-package io.balsa.kv.server;
+package io.balsa.kv.model;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -6,18 +6,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Closes resources in reverse order, and continues if closing one of them fails. Used by one thread at a time. */
-final class ResourceStack {
+public final class ResourceStack {
   private static final Logger log = LoggerFactory.getLogger(ResourceStack.class);
 
   private final Deque<Step> steps = new ArrayDeque<>();
 
   private record Step(String name, Runnable close) {}
 
-  void add(String name, Runnable close) {
+  public void add(String name, Runnable close) {
     steps.push(new Step(name, close));
   }
 
-  void close() {
+  public void close() {
     while (!steps.isEmpty()) {
       Step step = steps.pop();
       try {

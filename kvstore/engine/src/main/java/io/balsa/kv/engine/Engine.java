@@ -1,0 +1,248 @@
+package io.balsa.kv.engine;
+
+import io.balsa.kv.admin.AdminFeature;
+import io.balsa.kv.admin.CallTimers;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.auth.AuthFeature;
+import io.balsa.kv.keys.KeyFeature;
+import io.balsa.kv.keys.RequestValidator;
+import io.balsa.kv.lease.LeaseFeature;
+import io.balsa.kv.lock.LockFeature;
+import io.balsa.kv.maintenance.AutoCompactor;
+import io.balsa.kv.maintenance.InitialDataCheck;
+import io.balsa.kv.maintenance.MaintenanceFeature;
+import io.balsa.kv.maintenance.QuotaEnforcer;
+import io.balsa.kv.members.ClusterMembers;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.members.MembershipFeature;
+import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.quota.PrefixQuotas;
+import io.balsa.kv.quota.RateLimiter;
+import io.balsa.kv.request.Feature;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.ReadinessGate;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.request.RequireLeaderInterceptor;
+import io.balsa.kv.rpc.HeaderMemory;
+import io.balsa.kv.rpc.LearnerInterceptor;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.state.BackgroundCompaction;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.watch.WatchFeature;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.spi.RaftRuntime;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@linkplain Feature features} of a member, without its ports and files. Thread-safe. */
+public final class Engine {
+  private static final Logger log = LoggerFactory.getLogger(Engine.class);
+  private static final Duration PUBLISH_RETRY = Duration.ofMillis(200);
+
+  private final EngineConfig config;
+  private final MemberList known;
+  private final MemberContext context;
+  private final PeerCalls peers;
+  private final PrefixQuotas prefixQuotas;
+  private final ReadinessGate gate;
+  private final MembershipFeature membership;
+  private final AuthFeature auth;
+  private final AdminFeature admin;
+  private final CallTimers timers = new CallTimers();
+
+  /** All features, in the order in which they are started. */
+  private final List<Feature> features;
+
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+
+  /** @param resources receives everything that must be closed before the node, even if this constructor throws */
+  public Engine(EngineConfig config, EngineParts parts, ResourceStack resources) {
+    this.config = config;
+    this.known = parts.known();
+    this.gate = new ReadinessGate(parts.node()::status);
+    this.peers = new PeerCalls(parts.network());
+    RaftRuntime runtime = parts.runtime();
+    KvStateMachine state = parts.state();
+
+    Scheduler reads =
+        Scheduler.ofMember(
+            runtime,
+            Runtime.getRuntime().availableProcessors(),
+            config.quotas().listBytesPerSecondMin());
+    resources.add("the read threads", reads::close);
+    this.prefixQuotas =
+        new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory().rejections());
+    resources.add("the quotas of prefixes", prefixQuotas::close);
+    RequestRouter router =
+        new RequestRouter(
+            runtime, parts.replica(), parts.clusterId(), parts.self(), config.requestLimits());
+    resources.add("the request router", router::close);
+    parts.node().addListener(router::onStatus);
+    QuotaEnforcer quota =
+        new QuotaEnforcer(
+            runtime, state, router, parts.self(), config.quota(), parts.disk(), parts.traffic());
+    // The store's quota comes last, because it counts each command that it admits.
+    RequestRouter admitting = router.withAdmission(prefixQuotas.and(quota::refusal));
+    ClusterMembers members = new ClusterMembers(parts.self(), known, parts.replica());
+    this.context = newContext(parts, members, admitting, reads);
+    resources.add("the timers", context.timers()::shutdown);
+
+    this.membership =
+        new MembershipFeature(context, members, parts.network(), config.memberRules());
+    this.auth = new AuthFeature(context, config.auth());
+    LeaseFeature leases = new LeaseFeature(context, peers);
+    WatchFeature watches =
+        new WatchFeature(context, parts.events(), config.watch(), auth.interceptor());
+    this.admin = new AdminFeature(context, timers, peers, watches, leases, quota.quotaBytes());
+    RequestValidator validator = new RequestValidator(config.txnOpsMax());
+    this.features =
+        List.of(
+            membership,
+            auth,
+            leases,
+            watches,
+            new MaintenanceFeature(
+                context, quota, peers, parts.comparisonPause(), parts.roundTrips()),
+            new KeyFeature(context, validator),
+            new LockFeature(context, validator, leases, watches),
+            admin);
+    features.forEach(feature -> resources.add(feature.name(), feature::close));
+    resources.add(
+        "the wait for readiness",
+        () -> ready.completeExceptionally(KvError.SERVER_STOPPED.exception()));
+  }
+
+  private MemberContext newContext(
+      EngineParts parts, ClusterMembers members, RequestRouter router, Scheduler reads) {
+    return new MemberContext(
+        parts.self(),
+        parts.clusterId(),
+        parts.runtime(),
+        parts.runtime().lane("kv-timers"),
+        parts.state(),
+        members,
+        parts.node(),
+        router,
+        reads,
+        parts.memory(),
+        parts.traffic(),
+        config.raft().electionTimeout());
+  }
+
+  /** Compares all data with the other members, before {@link #start}. Blocks and fails like {@link InitialDataCheck#run}. */
+  public void checkData() {
+    InitialDataCheck.run(context, known, peers);
+  }
+
+  /** Starts the node and the background work. Clients are refused until {@link #publish} is called. */
+  public void start() {
+    if (context.traffic().isEnabled()) {
+      context.state().addListener(context.traffic());
+    }
+    BackgroundCompaction.start(context.runtime(), context.state());
+    context.node().start();
+    features.forEach(Feature::start);
+    AutoCompactor.start(context, config.autoCompaction());
+  }
+
+  /** Publishes this member's name and URLs, with retries. Afterwards, the member has caught up and is {@link #ready}. */
+  public void publish(Member self) {
+    if (config.servesAfterReplay()) {
+      // A local query waits until the state is as new as any that this member has shown.
+      var unused = context.node().query(ReadMode.LOCAL, () -> true).thenRun(gate::open);
+    }
+    var unused =
+        membership.publish(self).whenComplete((done, failure) -> onPublished(self, failure));
+  }
+
+  private void onPublished(Member self, @Nullable Throwable failure) {
+    if (failure == null) {
+      gate.open();
+      features.forEach(Feature::onReady);
+      ready.complete(null);
+    } else if (ready.isDone()
+        || membership.removed().isDone()
+        || failures().anyMatch(CompletableFuture::isCompletedExceptionally)) {
+      ready.completeExceptionally(failure);
+    } else {
+      log.warn(
+          "{}: {}. Retrying",
+          gate.refusal().orElse("not ready"),
+          KvException.unwrap(failure).getMessage());
+      context.timers().schedule(PUBLISH_RETRY, () -> publish(self));
+    }
+  }
+
+  /** Completes when this member has caught up with a leader. Fails if the member stops first. */
+  public CompletableFuture<Void> ready() {
+    return ready;
+  }
+
+  /** Returns a future for the node, the state and each feature. If one of them fails, the member must stop. */
+  public Stream<CompletableFuture<Void>> failures() {
+    return Stream.concat(
+        features.stream().map(Feature::failure),
+        Stream.of(context.state().damaged(), context.node().stopped()));
+  }
+
+  /** Returns the client services. A call passes the observers first, in their order. Must be called once. */
+  public List<ServerServiceDefinition> services(List<ServerInterceptor> observers) {
+    RequireLeaderInterceptor requireLeader =
+        new RequireLeaderInterceptor(context::hasLeader, context.electionTimeout());
+    context.node().addListener(status -> requireLeader.onLeaderChange());
+    List<ServerInterceptor> interceptors = new ArrayList<>(observers);
+    interceptors.add(new HeaderMemory(context.memory().requests()));
+    interceptors.add(gate);
+    interceptors.add(requireLeader);
+    interceptors.add(new LearnerInterceptor(context::isLearner));
+    interceptors.add(auth.interceptor());
+    interceptors.add(new RateLimiter(config.quotas(), context.memory().rejections()));
+    return features.stream()
+        .flatMap(feature -> feature.services().stream())
+        .map(service -> ServerInterceptors.interceptForward(service, interceptors))
+        .toList();
+  }
+
+  /** Adds the features' open streams. Closing the resources ends these streams with the error "server stopped". */
+  public void addStreams(ResourceStack resources) {
+    features.forEach(
+        feature -> resources.add("the streams of " + feature.name(), feature::endStreams));
+  }
+
+  public MemberContext context() {
+    return context;
+  }
+
+  public MembershipFeature membership() {
+    return membership;
+  }
+
+  public ReadinessGate gate() {
+    return gate;
+  }
+
+  public PrefixQuotas prefixQuotas() {
+    return prefixQuotas;
+  }
+
+  public CallTimers timers() {
+    return timers;
+  }
+
+  public MemberDetails details() {
+    return admin.details();
+  }
+}

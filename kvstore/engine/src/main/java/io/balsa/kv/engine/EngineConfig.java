@@ -1,0 +1,37 @@
+package io.balsa.kv.engine;
+
+import io.balsa.kv.auth.AuthConfig;
+import io.balsa.kv.maintenance.AutoCompactionConfig;
+import io.balsa.kv.maintenance.QuotaConfig;
+import io.balsa.kv.members.ClusterService;
+import io.balsa.kv.quota.QuotaSettings;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.watch.WatchConfig;
+import io.balsa.raft.model.RaftConfig;
+
+/** The settings of the features. Each method always returns an equal value. */
+public interface EngineConfig {
+  RaftConfig raft();
+
+  RequestRouter.Limits requestLimits();
+
+  /** The maximum number of operations in a transaction. */
+  int txnOpsMax();
+
+  /** The quota of the whole store. */
+  QuotaConfig quota();
+
+  /** The quotas of prefixes and clients. */
+  QuotaSettings quotas();
+
+  AuthConfig auth();
+
+  WatchConfig watch();
+
+  AutoCompactionConfig autoCompaction();
+
+  ClusterService.Rules memberRules();
+
+  /** Whether a restarted member serves its replayed state before it has caught up with a leader. */
+  boolean servesAfterReplay();
+}

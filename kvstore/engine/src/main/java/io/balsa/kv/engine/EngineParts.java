@@ -1,0 +1,42 @@
+package io.balsa.kv.engine;
+
+import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.request.PeerNetwork;
+import io.balsa.kv.request.PrefixTraffic;
+import io.balsa.kv.request.Replica;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.state.KvResult;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+
+/**
+ * What an {@link Engine} runs on. The creator closes these components after the engine.
+ *
+ * @param known the members that this member knew before it read its log
+ * @param events the history that watches read: that of the state, unless a test injects faults
+ * @param node created with the state as its state machine, but not started
+ * @param replica serves the requests of clients: the node, unless a test injects faults
+ * @param comparisonPause the time between two comparisons of the members' states
+ * @param roundTrips receives the round-trip times to the other voters
+ */
+public record EngineParts(
+    MemberId self,
+    long clusterId,
+    MemberList known,
+    RaftRuntime runtime,
+    KvStateMachine state,
+    EventSource events,
+    RaftNode<KvResult> node,
+    Replica replica,
+    PeerNetwork network,
+    ClientMemory memory,
+    FreeDiskSpace disk,
+    PrefixTraffic traffic,
+    Duration comparisonPause,
+    BiConsumer<MemberId, Duration> roundTrips) {}
