@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl;
 
+import io.balsa.kv.ctl.client.EnvironmentDefaults;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The arguments of a run in the order that picocli expects. As in etcdctl, options such as --endpoints may precede the command,
@@ -12,27 +12,6 @@ import java.util.Set;
  * @param arguments the command, and then its options and parameters
  */
 record ArgumentOrder(String command, List<String> arguments) {
-  /** The options with a separate value that may precede the command. */
-  private static final Set<String> WITH_VALUE =
-      Set.of(
-          "-d",
-          "-w",
-          "--auth-jwt-token",
-          "--cacert",
-          "--cert",
-          "--command-timeout",
-          "--dial-timeout",
-          "--discovery-srv",
-          "--discovery-srv-name",
-          "--endpoints",
-          "--keepalive-time",
-          "--keepalive-timeout",
-          "--key",
-          "--max-recv-bytes",
-          "--max-request-bytes",
-          "--password",
-          "--user",
-          "--write-out");
 
   static ArgumentOrder of(List<String> original) {
     List<String> words = new ArrayList<>();
@@ -51,7 +30,7 @@ record ArgumentOrder(String command, List<String> arguments) {
         wordsMax = CommandIndex.isFamily(word) ? 2 : 1;
       } else {
         options.add(argument);
-        if (WITH_VALUE.contains(argument) && next < original.size()) {
+        if (EnvironmentDefaults.WITH_VALUE.contains(argument) && next < original.size()) {
           options.add(original.get(next++));
         }
       }

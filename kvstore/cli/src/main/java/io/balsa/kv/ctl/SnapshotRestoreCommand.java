@@ -138,7 +138,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 bumpRevision,
                 markCompacted,
                 skipsHashCheck,
-                new ProgressLine(command.commandLine().getErr(), "restored")));
+                new ByteProgress(command.commandLine().getErr(), "restored")));
     print(restored);
     return BalsaCtl.SUCCESS;
   }

@@ -104,7 +104,7 @@ final class SnapshotSaveCommand implements Callable<Integer> {
     try (StoreClient store = endpoint.open(member);
         SnapshotDownload download = SnapshotDownload.to(file)) {
       Iterator<SnapshotResponse> chunks = store.maintenance().snapshot(request);
-      ProgressLine progress = new ProgressLine(command.commandLine().getErr(), "saved");
+      ByteProgress progress = new ByteProgress(command.commandLine().getErr(), "saved");
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
         if (download.bytes() == 0) {

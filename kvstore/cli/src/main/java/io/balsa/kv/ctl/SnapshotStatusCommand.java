@@ -64,7 +64,7 @@ final class SnapshotStatusCommand implements Callable<Integer> {
           runtime,
           unpacked,
           JvmHeap.stateOfTool(),
-          new ProgressLine(command.commandLine().getErr(), "verified"),
+          new ByteProgress(command.commandLine().getErr(), "verified"),
           () -> StateFiles.summary(unpacked, JvmHeap.stateOfTool()));
     } finally {
       FileTree.delete(unpacked);

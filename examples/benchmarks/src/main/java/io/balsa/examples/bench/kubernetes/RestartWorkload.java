@@ -99,7 +99,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
   private static final class Start {
     private final Connections connections;
     private final List<ByteString> prefixes = WatchCaches.cachedPrefixes();
-    private final List<WatchStream> watches = new ArrayList<>();
+    private final List<ResourceWatch> watches = new ArrayList<>();
     private final Replies resources;
 
     Start(Connections connections, StoreCalls.Reply reply) {
@@ -108,7 +108,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
           new Replies(
               prefixes.size(),
               (error, value) -> {
-                watches.forEach(WatchStream::close);
+                watches.forEach(ResourceWatch::close);
                 reply.ended(error, value);
               });
     }
@@ -133,7 +133,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
 
     private void watch(int connection, ByteString prefix, long startRevision) {
       watches.add(
-          WatchStream.open(
+          ResourceWatch.open(
               connections.of(connection),
               prefix,
               startRevision,

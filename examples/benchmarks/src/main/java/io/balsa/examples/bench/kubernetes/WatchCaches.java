@@ -21,8 +21,8 @@ final class WatchCaches implements AutoCloseable {
   private volatile String failure = "";
 
   // Used only on the connections' thread.
-  private final List<WatchStream> all = new ArrayList<>();
-  private final List<WatchStream> ofPods = new ArrayList<>();
+  private final List<ResourceWatch> all = new ArrayList<>();
+  private final List<ResourceWatch> ofPods = new ArrayList<>();
 
   private final Connections connections;
   private final Future<?> progress;
@@ -50,7 +50,7 @@ final class WatchCaches implements AutoCloseable {
         connections
             .thread()
             .scheduleAtFixedRate(
-                () -> ofPods.forEach(WatchStream::requestProgress),
+                () -> ofPods.forEach(ResourceWatch::requestProgress),
                 PROGRESS_MILLIS,
                 PROGRESS_MILLIS,
                 TimeUnit.MILLISECONDS);
@@ -69,8 +69,8 @@ final class WatchCaches implements AutoCloseable {
   }
 
   private void open(int connection, ByteString prefix) {
-    WatchStream stream =
-        WatchStream.open(
+    ResourceWatch stream =
+        ResourceWatch.open(
             connections.of(connection), prefix, 0, this::receive, text -> failure = text);
     all.add(stream);
     if (prefix.equals(Resource.POD.prefix())) {
@@ -101,6 +101,6 @@ final class WatchCaches implements AutoCloseable {
   @Override
   public void close() {
     progress.cancel(false);
-    connections.thread().execute(() -> all.forEach(WatchStream::close));
+    connections.thread().execute(() -> all.forEach(ResourceWatch::close));
   }
 }

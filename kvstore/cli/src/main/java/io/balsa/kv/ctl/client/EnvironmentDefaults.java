@@ -10,21 +10,19 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Reads the options for the connection and the output from variables such as {@code ETCDCTL_ENDPOINTS}. Immutable. */
 public final class EnvironmentDefaults implements IDefaultValueProvider {
-  private static final Set<String> OPTIONS =
+  /** The options of {@link Client} that take a separate value. */
+  public static final Set<String> WITH_VALUE =
       Set.of(
+          "-d",
+          "-w",
           "--auth-jwt-token",
           "--cacert",
           "--cert",
           "--command-timeout",
-          "--debug",
           "--dial-timeout",
           "--discovery-srv",
           "--discovery-srv-name",
           "--endpoints",
-          "--hex",
-          "--insecure-discovery",
-          "--insecure-skip-tls-verify",
-          "--insecure-transport",
           "--keepalive-time",
           "--keepalive-timeout",
           "--key",
@@ -34,6 +32,15 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
           "--user",
           "--write-out");
 
+  /** The other options of {@link Client}. */
+  private static final Set<String> SWITCHES =
+      Set.of(
+          "--debug",
+          "--hex",
+          "--insecure-discovery",
+          "--insecure-skip-tls-verify",
+          "--insecure-transport");
+
   private final Map<String, String> environment;
 
   public EnvironmentDefaults(Map<String, String> environment) {
@@ -42,10 +49,11 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
 
   @Override
   public @Nullable String defaultValue(ArgSpec argument) {
-    if (!(argument instanceof OptionSpec option) || !OPTIONS.contains(option.longestName())) {
+    String option = argument instanceof OptionSpec named ? named.longestName() : "";
+    if (!WITH_VALUE.contains(option) && !SWITCHES.contains(option)) {
       return null;
     }
-    String name = option.longestName().substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
+    String name = option.substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
     String value = environment.getOrDefault("ETCDCTL_" + name, "");
     return value.isEmpty() ? null : value;
   }

@@ -12,13 +12,13 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 
 /** The watch of one resource by one API server, with previous values and progress notifications. */
-final class WatchStream extends ClientCall.Listener<WatchMessage> {
+final class ResourceWatch extends ClientCall.Listener<WatchMessage> {
   private final ClientCall<WatchRequest, WatchMessage> call;
   private final Consumer<WatchMessage> onMessage;
   private final Consumer<String> onFailure;
   private boolean isClosed;
 
-  private WatchStream(
+  private ResourceWatch(
       ClientCall<WatchRequest, WatchMessage> call,
       Consumer<WatchMessage> onMessage,
       Consumer<String> onFailure) {
@@ -28,7 +28,7 @@ final class WatchStream extends ClientCall.Listener<WatchMessage> {
   }
 
   /** @param startRevision the revision of the first event, or 0 for the next one */
-  static WatchStream open(
+  static ResourceWatch open(
       ManagedChannel channel,
       ByteString prefix,
       long startRevision,
@@ -36,7 +36,7 @@ final class WatchStream extends ClientCall.Listener<WatchMessage> {
       Consumer<String> onFailure) {
     ClientCall<WatchRequest, WatchMessage> call =
         channel.newCall(WatchMessage.WATCH, CallOptions.DEFAULT);
-    WatchStream stream = new WatchStream(call, onMessage, onFailure);
+    ResourceWatch stream = new ResourceWatch(call, onMessage, onFailure);
     call.start(stream, new Metadata());
     call.request(Integer.MAX_VALUE);
     call.sendMessage(

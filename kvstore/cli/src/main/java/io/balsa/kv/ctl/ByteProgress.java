@@ -5,7 +5,7 @@ import io.balsa.kv.maintenance.snapshot.SavedState;
 import java.io.PrintWriter;
 
 /** Prints the progress of a long task, one line for each tenth of large files. Not thread-safe. */
-final class ProgressLine implements SavedState.Progress {
+final class ByteProgress implements SavedState.Progress {
   private static final int LINES = 10;
   private static final long STEP_BYTES_MIN = 64 << 20;
 
@@ -14,7 +14,7 @@ final class ProgressLine implements SavedState.Progress {
   private long reported;
 
   /** @param verb the task in the past tense */
-  ProgressLine(PrintWriter out, String verb) {
+  ByteProgress(PrintWriter out, String verb) {
     this.out = out;
     this.verb = verb;
   }
