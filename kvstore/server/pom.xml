@@ -23,6 +23,18 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-engine</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-inprocess</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-services</artifactId>
+    </dependency>
     <!-- The JSON of messages. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>

@@ -1,6 +1,7 @@
 package io.balsa.kv;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -14,6 +15,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.server.config.JvmHeap;
+import io.grpc.Channel;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -42,6 +44,7 @@ final class ArchitectureTest {
           "model",
           "state",
           "rpc",
+          "call",
           "request",
           "quota",
           "members",
@@ -53,6 +56,7 @@ final class ArchitectureTest {
           "lock",
           "admin",
           "engine",
+          "metrics",
           "http",
           "server",
           "embedded",
@@ -111,16 +115,35 @@ final class ArchitectureTest {
     assertThat(types.values()).allMatch(count -> count <= TYPES_PER_PACKAGE_MAX);
   }
 
-  /** The state machine must be deterministic and run in the simulator. */
+  /** The engine must run in the simulator. */
   @Test
-  void stateDoesNotDependOnNetwork() {
+  void engineDoesNotDependOnNetwork() {
     noClasses()
         .that()
-        .resideInAnyPackage(within("model"), within("state"))
+        .resideInAnyPackage(layers("model", "engine"))
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.netty..", "io.grpc..")
         .check(CLASSES);
+  }
+
+  /** {@link Channel} is the type in which a member offers itself to clients in its process. */
+  @Test
+  void serverUsesGrpcInOnePackage() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(layers("metrics", "server"))
+        .and()
+        .resideOutsideOfPackage(within("server.grpc"))
+        .should()
+        .dependOnClassesThat(resideInAnyPackage("io.grpc..").and(not(type(Channel.class))))
+        .check(CLASSES);
+  }
+
+  private static String[] layers(String lowest, String highest) {
+    return LAYERS.subList(LAYERS.indexOf(lowest), LAYERS.indexOf(highest) + 1).stream()
+        .map(ArchitectureTest::within)
+        .toArray(String[]::new);
   }
 
   /** Anybody can build such a store on the library. */

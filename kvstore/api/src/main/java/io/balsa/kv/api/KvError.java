@@ -1,5 +1,9 @@
 package io.balsa.kv.api;
 
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.stream.Collectors;
+
 /** The errors of the etcd v3 API. Their texts must match etcd's, because clients compare them. */
 public enum KvError {
   EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
@@ -86,29 +90,45 @@ public enum KvError {
   UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
   REQUEST_CANCELED(Code.CANCELLED, "etcdserver: request canceled");
 
-  /** The gRPC status codes in use. Declared here because this package doesn't depend on gRPC. */
+  /** gRPC's status codes in the order of their numbers, for code that doesn't depend on gRPC. */
   public enum Code {
-    CANCELLED(1),
-    UNKNOWN(2),
-    INVALID_ARGUMENT(3),
-    DEADLINE_EXCEEDED(4),
-    NOT_FOUND(5),
-    PERMISSION_DENIED(7),
-    RESOURCE_EXHAUSTED(8),
-    FAILED_PRECONDITION(9),
-    OUT_OF_RANGE(11),
-    UNAVAILABLE(14),
-    DATA_LOSS(15),
-    UNAUTHENTICATED(16);
-
-    private final int number;
-
-    Code(int number) {
-      this.number = number;
-    }
+    OK,
+    CANCELLED,
+    UNKNOWN,
+    INVALID_ARGUMENT,
+    DEADLINE_EXCEEDED,
+    NOT_FOUND,
+    ALREADY_EXISTS,
+    PERMISSION_DENIED,
+    RESOURCE_EXHAUSTED,
+    FAILED_PRECONDITION,
+    ABORTED,
+    OUT_OF_RANGE,
+    UNIMPLEMENTED,
+    INTERNAL,
+    UNAVAILABLE,
+    DATA_LOSS,
+    UNAUTHENTICATED;
 
     public int number() {
-      return number;
+      return ordinal();
+    }
+
+    /** Returns UNKNOWN for a number without a code. */
+    public static Code of(int number) {
+      return number >= 0 && number < values().length ? values()[number] : UNKNOWN;
+    }
+
+    /** Returns Go's spelling, such as {@code InvalidArgument}, which etcd's clients and alert rules use. */
+    public String goName() {
+      return switch (this) {
+        case OK -> "OK";
+        case CANCELLED -> "Canceled";
+        default ->
+            Arrays.stream(name().split("_"))
+                .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
+                .collect(Collectors.joining());
+      };
     }
   }
 

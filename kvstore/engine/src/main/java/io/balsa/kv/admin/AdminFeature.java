@@ -1,5 +1,6 @@
 package io.balsa.kv.admin;
 
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.Feature;
@@ -7,8 +8,6 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.watch.WatchFeature;
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The Admin service, and the measurements that it reports. Thread-safe. */
@@ -43,8 +42,8 @@ public final class AdminFeature implements Feature {
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(service.bindService());
+  public void serve(Handlers handlers) {
+    service.serve(handlers);
   }
 
   @Override

@@ -3,13 +3,15 @@ package io.balsa.kv.admin;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.maintenance.LeadershipMover;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.ClusterStatusResponse;
 import io.balsa.kv.proto.admin.KeyHistoryRequest;
@@ -20,22 +22,16 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
-import io.balsa.kv.rpc.CallerContext;
-import io.balsa.kv.rpc.ClientId;
-import io.balsa.kv.rpc.GrpcErrors;
-import io.balsa.kv.rpc.ResponseMemory;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.raft.model.NodeId;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The Admin service. Handlers don't block. */
-final class AdminService extends AdminGrpc.AdminImplBase {
+final class AdminService {
   private static final int CHANGES = 20;
   private static final int CHANGES_MAX = 100;
 
@@ -49,32 +45,34 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     this.collector = collector;
   }
 
-  @Override
-  public void clusterStatus(
-      ClusterStatusRequest request, StreamObserver<ClusterStatusResponse> observer) {
-    UnaryReply.send(
-        observer,
-        collector
-            .status()
-            .thenApply(
-                status ->
-                    status.toBuilder()
-                        .setHeader(header(context.state().events().currentRevision()))
-                        .build()));
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.CLUSTER_STATUS, this::clusterStatus);
+    handlers.unary(Rpc.ADMIN_MOVE_LEADER, this::moveLeader);
+    handlers.unary(Rpc.LIST_KEYS, this::listKeys);
+    handlers.unary(Rpc.KEY_HISTORY, this::keyHistory);
   }
 
-  @Override
-  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
-    Caller caller = CallerContext.caller();
+  private CompletableFuture<ClusterStatusResponse> clusterStatus(
+      ClusterStatusRequest request, Call call) {
+    return collector
+        .status()
+        .thenApply(
+            status ->
+                status.toBuilder()
+                    .setHeader(header(context.state().events().currentRevision()))
+                    .build());
+  }
+
+  private CompletableFuture<MoveLeaderResponse> moveLeader(MoveLeaderRequest request, Call call) {
+    Caller caller = call.caller();
     NodeId leader = context.replica().leader().orElse(null);
     if (leader == null) {
-      observer.onError(GrpcErrors.of(KvError.NO_LEADER));
+      throw KvError.NO_LEADER.exception();
     } else if (leader.equals(context.self().toNodeId())) {
-      UnaryReply.send(observer, moveLeaderLocally(request, caller));
+      return moveLeaderLocally(request, caller);
     } else {
       Duration timeout = context.electionTimeout().multipliedBy(2);
-      UnaryReply.send(
-          observer, peers.call(leader, PeerMethod.MOVE_LEADER, request, caller, timeout));
+      return peers.call(leader, PeerMethod.MOVE_LEADER, request, caller, timeout);
     }
   }
 
@@ -84,22 +82,20 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     return LeadershipMover.to(new MemberId(request.getTargetID()), context, caller);
   }
 
-  @Override
-  public void listKeys(ListKeysRequest request, StreamObserver<ListKeysResponse> observer) {
+  private CompletableFuture<ListKeysResponse> listKeys(ListKeysRequest request, Call call) {
     KeyRange range = KeyFolders.range(request);
-    read(
-        observer,
+    return read(
+        call,
         (view, access) -> {
           access.read(range);
           return KeyFolders.list(request, view).setHeader(header(view.currentRevision())).build();
         });
   }
 
-  @Override
-  public void keyHistory(KeyHistoryRequest request, StreamObserver<KeyHistoryResponse> observer) {
+  private CompletableFuture<KeyHistoryResponse> keyHistory(KeyHistoryRequest request, Call call) {
     int limit = request.getLimit() <= 0 ? CHANGES : (int) Math.min(request.getLimit(), CHANGES_MAX);
-    read(
-        observer,
+    return read(
+        call,
         (view, access) -> {
           access.read(request.getKey(), ByteString.EMPTY);
           var changes = view.changes(request.getKey(), request.getBefore(), limit + 1);
@@ -113,17 +109,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   /** Reads from a view of this member's state, on a thread for reads. */
-  private <T extends Message> void read(
-      StreamObserver<T> observer, BiFunction<ReadView, Permissions, T> read) {
-    Caller caller = CallerContext.caller();
+  private <T extends Message> CompletableFuture<T> read(
+      Call call, BiFunction<ReadView, Permissions, T> read) {
+    Caller caller = call.caller();
     CompletableFuture<T> answer = new CompletableFuture<>();
-    ResponseMemory memory = ResponseMemory.ofCall(context.memory().responses());
-    memory.reply(observer, answer);
+
     context
         .scheduler()
         .read(
-            ClientId.ofCaller(),
-            memory,
+            call.client(),
+            call.memory(),
             answer,
             result -> {
               try (ReadView view = context.state().view()) {
@@ -132,6 +127,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                 return response;
               }
             });
+    return answer;
   }
 
   private ResponseHeader.Builder header(long revision) {

@@ -1,26 +1,23 @@
 package io.balsa.kv.admin;
 
-import java.util.Map;
-import java.util.Optional;
+import io.balsa.kv.call.CallObserver;
+import io.balsa.kv.call.CallTransport;
+import io.balsa.kv.call.Rpc;
 
 /** The timers of the operations that an operator watches. Thread-safe. */
-public record CallTimers(CallTimer reads, CallTimer writes, CallTimer logFlushes) {
-  private static final String KV = "etcdserverpb.KV/";
+public record CallTimers(CallTimer reads, CallTimer writes, CallTimer logFlushes)
+    implements CallObserver {
 
   public CallTimers() {
     this(new CallTimer(), new CallTimer(), new CallTimer());
   }
 
-  /** Returns the timer for calls of a gRPC method; empty if they aren't measured. */
-  public Optional<CallTimer> of(String method) {
-    return Optional.ofNullable(
-        Map.of(
-                KV + "Range", reads,
-                KV + "RangeStream", reads,
-                KV + "Put", writes,
-                KV + "DeleteRange", writes,
-                KV + "Txn", writes)
-            .get(method));
+  @Override
+  public Events onStart(Rpc rpc, CallTransport transport) {
+    if (rpc.has(Rpc.Trait.READ)) {
+      return (status, nanos) -> reads.onCompleted(nanos);
+    }
+    return rpc.has(Rpc.Trait.WRITE) ? (status, nanos) -> writes.onCompleted(nanos) : Events.IGNORED;
   }
 
   void sample() {

@@ -1,27 +1,26 @@
 package io.balsa.kv.auth;
 
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
-import io.grpc.ServerServiceDefinition;
 import java.time.Instant;
-import java.util.List;
 
-/** The Auth service, tokens, passwords, and the interceptor that authenticates calls. Thread-safe. */
+/** The Auth service, tokens, passwords, and the authentication of calls. Thread-safe. */
 public final class AuthFeature implements Feature {
 
   private final Tokens tokens;
-  private final AuthInterceptor interceptor;
+  private final UserAuthenticator authenticator;
   private final AuthService service;
 
   public AuthFeature(MemberContext context, AuthConfig config) {
     KvStateMachine state = context.state();
     Passwords passwords = new Passwords(context.runtime(), config.bcryptCost());
     this.tokens = tokens(context, config);
-    this.interceptor =
-        new AuthInterceptor(state::auth, tokens, context.router(), config.certificateUsers());
+    this.authenticator =
+        new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
     this.service = new AuthService(context.router(), state, tokens, passwords);
     state.addListener(
         new ApplyListener() {
@@ -45,13 +44,12 @@ public final class AuthFeature implements Feature {
         context.runtime()::secureRandom);
   }
 
-  /** The interceptor for all client services. */
-  public AuthInterceptor interceptor() {
-    return interceptor;
+  public UserAuthenticator authenticator() {
+    return authenticator;
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(service.bindService());
+  public void serve(Handlers handlers) {
+    service.serve(handlers);
   }
 }

@@ -1,39 +1,34 @@
 package io.balsa.kv.auth;
 
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.model.WireMessage;
 import io.balsa.kv.proto.AuthDisableRequest;
-import io.balsa.kv.proto.AuthDisableResponse;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthEnableResponse;
-import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthRoleAddRequest;
-import io.balsa.kv.proto.AuthRoleAddResponse;
 import io.balsa.kv.proto.AuthRoleDeleteRequest;
-import io.balsa.kv.proto.AuthRoleDeleteResponse;
 import io.balsa.kv.proto.AuthRoleGetRequest;
 import io.balsa.kv.proto.AuthRoleGetResponse;
 import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
-import io.balsa.kv.proto.AuthRoleGrantPermissionResponse;
 import io.balsa.kv.proto.AuthRoleListRequest;
 import io.balsa.kv.proto.AuthRoleListResponse;
 import io.balsa.kv.proto.AuthRoleRevokePermissionRequest;
-import io.balsa.kv.proto.AuthRoleRevokePermissionResponse;
 import io.balsa.kv.proto.AuthStatusRequest;
 import io.balsa.kv.proto.AuthStatusResponse;
 import io.balsa.kv.proto.AuthUserAddRequest;
-import io.balsa.kv.proto.AuthUserAddResponse;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
-import io.balsa.kv.proto.AuthUserChangePasswordResponse;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
-import io.balsa.kv.proto.AuthUserDeleteResponse;
 import io.balsa.kv.proto.AuthUserGetRequest;
 import io.balsa.kv.proto.AuthUserGetResponse;
 import io.balsa.kv.proto.AuthUserGrantRoleRequest;
-import io.balsa.kv.proto.AuthUserGrantRoleResponse;
 import io.balsa.kv.proto.AuthUserListRequest;
 import io.balsa.kv.proto.AuthUserListResponse;
 import io.balsa.kv.proto.AuthUserRevokeRoleRequest;
-import io.balsa.kv.proto.AuthUserRevokeRoleResponse;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.AuthenticateResponse;
 import io.balsa.kv.proto.ResponseHeader;
@@ -43,24 +38,20 @@ import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
-import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 /**
  * The Auth service of the etcd v3 API. Changes are proposed to the Raft log, which contains only hashes of passwords.
- * Queries run after a read barrier. Handlers run on gRPC's event loops and don't block.
+ * Queries run after a read barrier. Handlers run on event loops and don't block.
  */
-public final class AuthService extends AuthGrpc.AuthImplBase {
+public final class AuthService {
   private final RequestRouter router;
   private final KvStateMachine state;
   private final Tokens tokens;
@@ -74,24 +65,51 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     this.passwords = passwords;
   }
 
-  @Override
-  public void authenticate(
-      AuthenticateRequest request, StreamObserver<AuthenticateResponse> observer) {
-    Context call = Context.current();
-    UnaryReply.send(
-        observer,
-        router
-            .readBarrier()
-            .thenCompose(index -> verifyPassword(request, state.auth(), call))
-            .thenCompose(tokens::issue)
-            .thenApply(
-                token ->
-                    AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build()));
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.AUTHENTICATE, this::authenticate);
+    handlers.unary(Rpc.AUTH_STATUS, this::authStatus);
+    handlers.unary(
+        Rpc.AUTH_ENABLE, change(AuthEnableRequest.class, KvCommand.Builder::setAuthEnable));
+    handlers.unary(
+        Rpc.AUTH_DISABLE, change(AuthDisableRequest.class, KvCommand.Builder::setAuthDisable));
+    handlers.unary(Rpc.USER_ADD, this::userAdd);
+    handlers.unary(Rpc.USER_CHANGE_PASSWORD, this::userChangePassword);
+    handlers.unary(
+        Rpc.USER_DELETE, change(AuthUserDeleteRequest.class, KvCommand.Builder::setUserDelete));
+    handlers.unary(
+        Rpc.USER_GRANT_ROLE,
+        change(AuthUserGrantRoleRequest.class, KvCommand.Builder::setUserGrantRole));
+    handlers.unary(
+        Rpc.USER_REVOKE_ROLE,
+        change(AuthUserRevokeRoleRequest.class, KvCommand.Builder::setUserRevokeRole));
+    handlers.unary(Rpc.USER_GET, this::userGet);
+    handlers.unary(Rpc.USER_LIST, this::userList);
+    handlers.unary(Rpc.ROLE_ADD, change(AuthRoleAddRequest.class, KvCommand.Builder::setRoleAdd));
+    handlers.unary(
+        Rpc.ROLE_DELETE, change(AuthRoleDeleteRequest.class, KvCommand.Builder::setRoleDelete));
+    handlers.unary(
+        Rpc.ROLE_GRANT_PERMISSION,
+        change(AuthRoleGrantPermissionRequest.class, KvCommand.Builder::setRoleGrantPermission));
+    handlers.unary(
+        Rpc.ROLE_REVOKE_PERMISSION,
+        change(AuthRoleRevokePermissionRequest.class, KvCommand.Builder::setRoleRevokePermission));
+    handlers.unary(Rpc.ROLE_GET, this::roleGet);
+    handlers.unary(Rpc.ROLE_LIST, this::roleList);
+  }
+
+  private CompletableFuture<AuthenticateResponse> authenticate(
+      AuthenticateRequest request, Call call) {
+    return router
+        .readBarrier()
+        .thenCompose(index -> verifyPassword(request, state.auth(), call))
+        .thenCompose(tokens::issue)
+        .thenApply(
+            token -> AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build());
   }
 
   /** Takes as long for an unknown user as for a wrong password, to hide which users exist. */
   private CompletableFuture<Caller> verifyPassword(
-      AuthenticateRequest request, AuthState auth, Context call) {
+      AuthenticateRequest request, AuthState auth, Call call) {
     if (!auth.enabled()) {
       throw KvError.AUTH_NOT_ENABLED.exception();
     }
@@ -101,8 +119,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     }
     CompletableFuture<Boolean> matches =
         user == null
-            ? passwords.matchesUnknownUser(request.getPassword(), call::isCancelled)
-            : passwords.matches(request.getPassword(), user.getPassword(), call::isCancelled);
+            ? passwords.matchesUnknownUser(request.getPassword(), call::isClosed)
+            : passwords.matches(request.getPassword(), user.getPassword(), call::isClosed);
     return matches.thenApply(
         matched -> {
           if (!matched) {
@@ -116,103 +134,41 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /** Requires no token, because clients call this method to find out whether they must authenticate. */
-  @Override
-  public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
-    UnaryReply.send(
-        observer,
-        router
-            .commandBarrier()
-            .thenApply(
-                index ->
-                    AuthStatusResponse.newBuilder()
-                        .setHeader(header())
-                        .setEnabled(state.auth().enabled())
-                        .setAuthRevision(state.auth().revision())
-                        .build()));
+  private CompletableFuture<AuthStatusResponse> authStatus(AuthStatusRequest request, Call call) {
+    return router
+        .commandBarrier()
+        .thenApply(
+            index ->
+                AuthStatusResponse.newBuilder()
+                    .setHeader(header())
+                    .setEnabled(state.auth().enabled())
+                    .setAuthRevision(state.auth().revision())
+                    .build());
   }
 
-  @Override
-  public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setAuthEnable(request),
-        header -> AuthEnableResponse.newBuilder().setHeader(header).build());
+  private CompletableFuture<Done> userAdd(AuthUserAddRequest request, Call call) {
+    AuthUserAddRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
+    if (request.getOptions().getNoPassword()) {
+      return propose(call.command().setUserAdd(hashed));
+    }
+    return passwords
+        .hash(request.getPassword())
+        .thenApply(hash -> call.command().setUserAdd(hashed.setHashedPassword(hash)))
+        .thenCompose(this::propose);
   }
 
-  @Override
-  public void authDisable(
-      AuthDisableRequest request, StreamObserver<AuthDisableResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setAuthDisable(request),
-        header -> AuthDisableResponse.newBuilder().setHeader(header).build());
+  private CompletableFuture<Done> userChangePassword(
+      AuthUserChangePasswordRequest request, Call call) {
+    AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword();
+    return passwords
+        .hash(request.getPassword())
+        .thenApply(hash -> call.command().setUserChangePassword(hashed.setHashedPassword(hash)))
+        .thenCompose(this::propose);
   }
 
-  @Override
-  public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
-    AuthUserAddRequest.Builder hashedRequest =
-        request.toBuilder().clearPassword().clearHashedPassword();
-    CompletableFuture<KvCommand.Builder> pendingCommand =
-        request.getOptions().getNoPassword()
-            ? CompletableFuture.completedFuture(KvCommand.newBuilder().setUserAdd(hashedRequest))
-            : passwords
-                .hash(request.getPassword())
-                .thenApply(
-                    hash ->
-                        KvCommand.newBuilder().setUserAdd(hashedRequest.setHashedPassword(hash)));
-    proposeWhenReady(
-        observer,
-        pendingCommand,
-        header -> AuthUserAddResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void userChangePassword(
-      AuthUserChangePasswordRequest request,
-      StreamObserver<AuthUserChangePasswordResponse> observer) {
-    AuthUserChangePasswordRequest.Builder hashedRequest = request.toBuilder().clearPassword();
-    proposeWhenReady(
-        observer,
-        passwords
-            .hash(request.getPassword())
-            .thenApply(
-                hash ->
-                    KvCommand.newBuilder()
-                        .setUserChangePassword(hashedRequest.setHashedPassword(hash))),
-        header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void userDelete(
-      AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setUserDelete(request),
-        header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void userGrantRole(
-      AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setUserGrantRole(request),
-        header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void userRevokeRole(
-      AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setUserRevokeRole(request),
-        header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> observer) {
-    query(
-        observer,
+  private CompletableFuture<AuthUserGetResponse> userGet(AuthUserGetRequest request, Call call) {
+    return query(
+        call,
         (auth, access) -> {
           access.userGet(request.getName());
           User user = auth.user(request.getName()).orElseThrow(KvError.USER_NOT_FOUND::exception);
@@ -223,10 +179,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         });
   }
 
-  @Override
-  public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> observer) {
-    query(
-        observer,
+  private CompletableFuture<AuthUserListResponse> userList(AuthUserListRequest request, Call call) {
+    return query(
+        call,
         (auth, access) -> {
           access.requireRoot();
           return AuthUserListResponse.newBuilder()
@@ -236,47 +191,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         });
   }
 
-  @Override
-  public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setRoleAdd(request),
-        header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void roleDelete(
-      AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setRoleDelete(request),
-        header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void roleGrantPermission(
-      AuthRoleGrantPermissionRequest request,
-      StreamObserver<AuthRoleGrantPermissionResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setRoleGrantPermission(request),
-        header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void roleRevokePermission(
-      AuthRoleRevokePermissionRequest request,
-      StreamObserver<AuthRoleRevokePermissionResponse> observer) {
-    propose(
-        observer,
-        KvCommand.newBuilder().setRoleRevokePermission(request),
-        header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
-  }
-
-  @Override
-  public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> observer) {
-    query(
-        observer,
+  private CompletableFuture<AuthRoleGetResponse> roleGet(AuthRoleGetRequest request, Call call) {
+    return query(
+        call,
         (auth, access) -> {
           access.roleGet(request.getRole());
           Role role = auth.role(request.getRole()).orElseThrow(KvError.ROLE_NOT_FOUND::exception);
@@ -290,10 +207,9 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         });
   }
 
-  @Override
-  public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> observer) {
-    query(
-        observer,
+  private CompletableFuture<AuthRoleListResponse> roleList(AuthRoleListRequest request, Call call) {
+    return query(
+        call,
         (auth, access) -> {
           access.requireRoot();
           return AuthRoleListResponse.newBuilder()
@@ -304,42 +220,41 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   }
 
   /** Answers a query after a read barrier. The permission check and the response use the same users and roles. */
-  private <T> void query(StreamObserver<T> observer, BiFunction<AuthState, Permissions, T> reader) {
-    Caller caller = CallerContext.caller();
-    UnaryReply.send(
-        observer,
-        router
-            .commandBarrier()
-            .thenApply(
-                index -> {
-                  AuthState auth = state.auth();
-                  return reader.apply(auth, Permissions.of(auth, caller));
-                }));
+  private <T> CompletableFuture<T> query(Call call, BiFunction<AuthState, Permissions, T> reader) {
+    Caller caller = call.caller();
+    return router
+        .commandBarrier()
+        .thenApply(
+            index -> {
+              AuthState auth = state.auth();
+              return reader.apply(auth, Permissions.of(auth, caller));
+            });
   }
 
-  private <T> void propose(
-      StreamObserver<T> observer,
-      KvCommand.Builder command,
-      Function<ResponseHeader, T> toResponse) {
-    proposeWhenReady(observer, CompletableFuture.completedFuture(command), toResponse);
+  /** Returns a handler that proposes its request as it is. */
+  private <Q> BiFunction<Message, Call, CompletableFuture<?>> change(
+      Class<Q> type, BiFunction<KvCommand.Builder, Q, KvCommand.Builder> setter) {
+    return (request, call) -> propose(setter.apply(call.command(), type.cast(request)));
   }
 
-  /** Proposes the command when its future completes. A command with a password must wait for the password's hash. */
-  private <T> void proposeWhenReady(
-      StreamObserver<T> observer,
-      CompletableFuture<KvCommand.Builder> pendingCommand,
-      Function<ResponseHeader, T> toResponse) {
-    Caller caller = CallerContext.caller();
-    UnaryReply.send(
-        observer,
-        pendingCommand
-            .thenCompose(
-                command -> router.propose(caller == null ? command : command.setCaller(caller)))
-            .thenApply(
-                result -> {
-                  CommandDone done = CommandResults.of(result, CommandDone.class);
-                  return toResponse.apply(router.header(done.getHeader().getRevision()).build());
-                }));
+  private CompletableFuture<Done> propose(KvCommand.Builder command) {
+    return router
+        .propose(command)
+        .thenApply(result -> CommandResults.of(result, CommandDone.class).getHeader())
+        .thenApply(applied -> new Done(router.header(applied.getRevision()).build()));
+  }
+
+  /** The response to any change. Each has its own type, whose only field is the header. */
+  private record Done(ResponseHeader header) implements WireMessage {
+    @Override
+    public int size() {
+      return CodedOutputStream.computeMessageSize(AuthEnableResponse.HEADER_FIELD_NUMBER, header);
+    }
+
+    @Override
+    public void writeTo(CodedOutputStream target) throws IOException {
+      target.writeMessage(AuthEnableResponse.HEADER_FIELD_NUMBER, header);
+    }
   }
 
   private ResponseHeader header() {

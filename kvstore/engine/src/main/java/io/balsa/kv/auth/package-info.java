@@ -1,9 +1,9 @@
 /**
- * Authentication of client calls: tokens, passwords, the interceptor for all calls, and the Auth service of the etcd v3
+ * Authentication of client calls: tokens, passwords, and the Auth service of the etcd v3
  * API.
  *
- * <p>The package {@code state.auth} contains the replicated users, roles and permissions. The interceptor and the
- * handlers run on gRPC's event loops and never block; passwords are hashed on separate threads.
+ * <p>The package {@code state.auth} contains the replicated users, roles and permissions. Handlers
+ * run on event loops and never block; passwords are hashed on separate threads.
  */
 @NullMarked
 package io.balsa.kv.auth;

@@ -5,7 +5,12 @@ import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.auth.AuthFeature;
-import io.balsa.kv.keys.KeyFeature;
+import io.balsa.kv.call.CallObserver;
+import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.LeaderRequirement;
+import io.balsa.kv.call.ReadinessGate;
+import io.balsa.kv.keys.KvService;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.lock.LockFeature;
@@ -24,22 +29,14 @@ import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
-import io.balsa.kv.request.ReadinessGate;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.request.RequireLeaderInterceptor;
-import io.balsa.kv.rpc.HeaderMemory;
-import io.balsa.kv.rpc.LearnerInterceptor;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.BackgroundCompaction;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.watch.WatchFeature;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.spi.RaftRuntime;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
-import io.grpc.ServerServiceDefinition;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -72,7 +69,6 @@ public final class Engine {
   public Engine(EngineConfig config, EngineParts parts, ResourceStack resources) {
     this.config = config;
     this.known = parts.known();
-    this.gate = new ReadinessGate(parts.node()::status);
     this.peers = new PeerCalls(parts.network());
     RaftRuntime runtime = parts.runtime();
     KvStateMachine state = parts.state();
@@ -100,15 +96,16 @@ public final class Engine {
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);
 
+    this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
     this.auth = new AuthFeature(context, config.auth());
     LeaseFeature leases = new LeaseFeature(context, peers);
     WatchFeature watches =
-        new WatchFeature(context, parts.events(), config.watch(), auth.interceptor());
+        new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
     this.admin = new AdminFeature(context, timers, peers, watches, leases, quota.quotaBytes());
     RequestValidator validator = new RequestValidator(config.txnOpsMax());
-    this.features =
+    List<Feature> own =
         List.of(
             membership,
             auth,
@@ -116,9 +113,10 @@ public final class Engine {
             watches,
             new MaintenanceFeature(
                 context, quota, peers, parts.comparisonPause(), parts.roundTrips()),
-            new KeyFeature(context, validator),
+            new KvService(context, validator),
             new LockFeature(context, validator, leases, watches),
             admin);
+    this.features = Stream.concat(own.stream(), parts.portFeatures().stream()).toList();
     features.forEach(feature -> resources.add(feature.name(), feature::close));
     resources.add(
         "the wait for readiness",
@@ -198,22 +196,26 @@ public final class Engine {
         Stream.of(context.state().damaged(), context.node().stopped()));
   }
 
-  /** Returns the client services. A call passes the observers first, in their order. Must be called once. */
-  public List<ServerServiceDefinition> services(List<ServerInterceptor> observers) {
-    RequireLeaderInterceptor requireLeader =
-        new RequireLeaderInterceptor(context::hasLeader, context.electionTimeout());
-    context.node().addListener(status -> requireLeader.onLeaderChange());
-    List<ServerInterceptor> interceptors = new ArrayList<>(observers);
-    interceptors.add(new HeaderMemory(context.memory().requests()));
-    interceptors.add(gate);
-    interceptors.add(requireLeader);
-    interceptors.add(new LearnerInterceptor(context::isLearner));
-    interceptors.add(auth.interceptor());
-    interceptors.add(new RateLimiter(config.quotas(), context.memory().rejections()));
-    return features.stream()
-        .flatMap(feature -> feature.services().stream())
-        .map(service -> ServerInterceptors.interceptForward(service, interceptors))
-        .toList();
+  /** Returns the entrance for the calls of clients. Must be called once. */
+  public Dispatcher dispatcher(List<CallObserver> observers) {
+    Handlers handlers = new Handlers();
+    features.forEach(feature -> feature.serve(handlers));
+    LeaderRequirement leader =
+        new LeaderRequirement(context::hasLeader, context.electionTimeout(), context.timers());
+    context.node().addListener(status -> leader.onLeaderChange());
+    RateLimiter rates =
+        new RateLimiter(
+            config.quotas(), context.memory().rejections(), context.runtime()::nanoTime);
+    return new Dispatcher(
+        handlers,
+        gate,
+        leader,
+        context::isLearner,
+        auth.authenticator(),
+        rates::admit,
+        context.memory(),
+        Stream.concat(Stream.of(timers), observers.stream()).toList(),
+        context.runtime());
   }
 
   /** Adds the features' open streams. Closing the resources ends these streams with the error "server stopped". */

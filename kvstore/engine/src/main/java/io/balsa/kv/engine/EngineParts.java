@@ -3,6 +3,7 @@ package io.balsa.kv.engine;
 import io.balsa.kv.maintenance.FreeDiskSpace;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.PeerNetwork;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.Replica;
@@ -13,6 +14,7 @@ import io.balsa.kv.state.history.EventSource;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
@@ -24,6 +26,7 @@ import java.util.function.BiConsumer;
  * @param replica serves the requests of clients: the node, unless a test injects faults
  * @param comparisonPause the time between two comparisons of the members' states
  * @param roundTrips receives the round-trip times to the other voters
+ * @param portFeatures further features that belong to a transport, such as gRPC's health service
  */
 public record EngineParts(
     MemberId self,
@@ -39,4 +42,5 @@ public record EngineParts(
     FreeDiskSpace disk,
     PrefixTraffic traffic,
     Duration comparisonPause,
-    BiConsumer<MemberId, Duration> roundTrips) {}
+    BiConsumer<MemberId, Duration> roundTrips,
+    List<Feature> portFeatures) {}

@@ -1,19 +1,20 @@
 package io.balsa.kv.keys;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeRequest.SortOrder;
 import io.balsa.kv.proto.RangeRequest.SortTarget;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.StreamPump;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
-import io.grpc.Status;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * read at the same revision, but each from a new view of the store, so that a slow client doesn't delay compaction. The
  * stream fails if its revision is compacted before the last chunk has been read.
  */
-final class RangeStreamSource implements StreamPump.Source<EncodedRange> {
+final class RangeStreamSource implements StreamPump.Source<RangeChunk> {
   /** The maximum number of keys in the first chunk. A small first chunk reaches the client quickly. */
   private static final int FIRST_CHUNK_KEYS = 10;
 
@@ -72,7 +73,7 @@ final class RangeStreamSource implements StreamPump.Source<EncodedRange> {
   /**
    * Rejects the same requests as etcd. A sort target without a sort order is accepted; see {@link SortedRangeSource}.
    *
-   * @throws io.grpc.StatusRuntimeException if the request has sort orders or filters that a stream doesn't support
+   * @throws CallException if the request has sort orders or filters that a stream doesn't support
    */
   static void check(RangeRequest request) {
     boolean isKeyOrder =
@@ -89,7 +90,7 @@ final class RangeStreamSource implements StreamPump.Source<EncodedRange> {
   }
 
   private static RuntimeException unimplemented(String text) {
-    return Status.UNIMPLEMENTED.withDescription(text).asRuntimeException();
+    return new CallException(Code.UNIMPLEMENTED, text);
   }
 
   /** Counting keys is also long, because it may visit all keys. */
@@ -100,7 +101,7 @@ final class RangeStreamSource implements StreamPump.Source<EncodedRange> {
   }
 
   @Override
-  public @Nullable EncodedRange next() {
+  public @Nullable RangeChunk next() {
     if (done) {
       return null;
     }
@@ -108,7 +109,7 @@ final class RangeStreamSource implements StreamPump.Source<EncodedRange> {
       Permissions.of(view.auth(), caller).range(request);
       EncodedRange chunk = chunk(view);
       sentBytes += chunk.size();
-      return chunk;
+      return new RangeChunk(chunk);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.balsa.kv.keys;
 
+import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.proto.RangeResponse;
-import io.balsa.kv.rpc.StreamPump;
 import io.balsa.kv.state.range.EncodedRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Splits a complete range response into chunks. Serves requests with a sort target other than the key and without a
  * sort order. etcd sorts each chunk separately, and therefore repeats some keys and omits others.
  */
-final class SortedRangeSource implements StreamPump.Source<EncodedRange> {
+final class SortedRangeSource implements StreamPump.Source<RangeChunk> {
   private final RangeResponse whole;
   private int sentKeys;
   private boolean done;
@@ -20,7 +20,7 @@ final class SortedRangeSource implements StreamPump.Source<EncodedRange> {
   }
 
   @Override
-  public @Nullable EncodedRange next() {
+  public @Nullable RangeChunk next() {
     if (done) {
       return null;
     }
@@ -35,7 +35,8 @@ final class SortedRangeSource implements StreamPump.Source<EncodedRange> {
       done = true;
       chunk.setHeader(whole.getHeader()).setCount(whole.getCount()).setMore(whole.getMore());
     }
-    return new EncodedRange(whole.getHeader().getRevision(), List.of(chunk.build().toByteString()));
+    return new RangeChunk(
+        new EncodedRange(whole.getHeader().getRevision(), List.of(chunk.build().toByteString())));
   }
 
   @Override

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.NoResponseException;
 import io.balsa.kv.proto.command.Caller;
@@ -12,8 +13,8 @@ import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.request.TryAgainException;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.raft.model.NodeId;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -97,6 +98,6 @@ final class LeaderForwarder {
       return kv.error() == KvError.NOT_LEADER || kv.error() == KvError.LEADER_CHANGED;
     }
     return cause instanceof NoResponseException
-        || Status.fromThrowable(cause).getCode() == Status.Code.UNAVAILABLE;
+        || (cause instanceof CallException remote && remote.status().code() == Code.UNAVAILABLE);
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.kv.lease;
 
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.command.Caller;
@@ -9,8 +10,6 @@ import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.Replica;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +41,6 @@ public final class LeaseFeature implements Feature {
                 peers,
                 runtime.random(),
                 context.scheduler(),
-                context.memory().responses(),
                 limit,
                 context.state()::auth),
             config);
@@ -61,8 +59,8 @@ public final class LeaseFeature implements Feature {
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(service.bindService());
+  public void serve(Handlers handlers) {
+    service.serve(handlers);
   }
 
   @Override

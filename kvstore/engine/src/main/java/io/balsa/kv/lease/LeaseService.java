@@ -3,10 +3,14 @@ package io.balsa.kv.lease;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.BidiCall;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
-import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.LeaseLeasesRequest;
@@ -22,23 +26,17 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
-import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.CommandResults;
-import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ResponseMemory;
 import io.balsa.kv.rpc.Scheduler;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.rows.LeaseRecord;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -47,9 +45,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The Lease service of the etcd v3 API. Grants and revocations are replicated through the Raft log. The leader's
- * {@link Lessor} answers renewals and TTL queries. Handlers run on gRPC's event loops and don't block.
+ * {@link Lessor} answers renewals and TTL queries. Handlers run on event loops and don't block.
  */
-public final class LeaseService extends LeaseGrpc.LeaseImplBase {
+public final class LeaseService {
   /** The estimated heap size of a lease while a list of leases is read, sorted and sent. */
   private static final int LISTED_LEASE_BYTES = 200;
 
@@ -59,12 +57,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private final LeaseConfig config;
   private final LongSupplier currentRevision;
   private final Scheduler reads;
-  private final MemoryBudget responses;
   private final LeaseLimit limit;
   private final Supplier<AuthState> auth;
   private final LeaderForwarder forwarder;
   private final RandomGenerator random;
-  private final Set<KeepAliveStream> streams = ConcurrentHashMap.newKeySet();
+  private final Set<StreamCall<?>> streams = Collections.synchronizedSet(new LinkedHashSet<>());
   private volatile boolean stopping;
 
   public record Parts(
@@ -75,7 +72,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
       PeerCalls peers,
       RandomGenerator random,
       Scheduler reads,
-      MemoryBudget responses,
       LeaseLimit limit,
       Supplier<AuthState> auth) {}
 
@@ -86,11 +82,18 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     this.currentRevision = parts.currentRevision();
     this.config = config;
     this.reads = parts.reads();
-    this.responses = parts.responses();
     this.limit = parts.limit();
     this.auth = parts.auth();
     this.forwarder = new LeaderForwarder(parts.peers(), router);
     this.random = parts.random();
+  }
+
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.LEASE_GRANT, this::leaseGrant);
+    handlers.unary(Rpc.LEASE_REVOKE, this::leaseRevoke);
+    handlers.unary(Rpc.LEASE_TIME_TO_LIVE, this::leaseTimeToLive);
+    handlers.unary(Rpc.LEASE_LEASES, this::leaseLeases);
+    handlers.bidi(Rpc.LEASE_KEEP_ALIVE, this::leaseKeepAlive);
   }
 
   /** Answers the calls that other members forward to this one. The node must be open. */
@@ -104,9 +107,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     forwarder.onLeaderChange();
   }
 
-  @Override
-  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-    UnaryReply.send(observer, grant(request, CallerContext.caller()));
+  private CompletableFuture<LeaseGrantResponse> leaseGrant(LeaseGrantRequest request, Call call) {
+    return grant(request, call.caller());
   }
 
   /** Grants a lease on behalf of a user. Also used by other services of this member. */
@@ -147,44 +149,36 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
         && kv.error() == KvError.LEASE_EXISTS;
   }
 
-  @Override
-  public void leaseRevoke(
-      LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-    UnaryReply.send(
-        observer,
-        router.propose(
-            CallerContext.command().setLeaseRevoke(request),
-            result -> {
-              LeaseRevokeResponse response = CommandResults.of(result, LeaseRevokeResponse.class);
-              return response.toBuilder().setHeader(withMember(response.getHeader())).build();
-            }));
+  private CompletableFuture<LeaseRevokeResponse> leaseRevoke(
+      LeaseRevokeRequest request, Call call) {
+    return router.propose(
+        call.command().setLeaseRevoke(request),
+        result -> {
+          LeaseRevokeResponse response = CommandResults.of(result, LeaseRevokeResponse.class);
+          return response.toBuilder().setHeader(withMember(response.getHeader())).build();
+        });
   }
 
-  @Override
-  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
-      StreamObserver<LeaseKeepAliveResponse> observer) {
-    KeepAliveStream stream =
-        new KeepAliveStream(
-            (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer,
-            this::keepAlive,
-            streams::remove);
-    streams.add(stream);
+  private void leaseKeepAlive(BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call) {
+    streams.add(call);
+    call.onEnd(() -> streams.remove(call));
     if (stopping) {
-      stream.stop();
+      throw KvError.SERVER_STOPPED.exception();
     }
-    return stream;
+    KeepAliveStream.start(call, request -> keepAlive(request, call));
   }
 
   /** Ends all current and future keep-alive streams with a "server stopped" error. */
   public void endStreams() {
     stopping = true; // Set first: a concurrent call adds its stream and then checks this flag.
-    List.copyOf(streams).forEach(KeepAliveStream::stop);
+    List.copyOf(streams).forEach(call -> call.fail(KvError.SERVER_STOPPED.exception()));
   }
 
-  private CompletableFuture<LeaseKeepAliveResponse> keepAlive(LeaseKeepAliveRequest request) {
+  private CompletableFuture<LeaseKeepAliveResponse> keepAlive(
+      LeaseKeepAliveRequest request, Call call) {
     ResponseHeader header = header();
     return forwarder
-        .call(PeerMethod.RENEW_LEASE, this::renewLocally, request, CallerContext.caller())
+        .call(PeerMethod.RENEW_LEASE, this::renewLocally, request, call.caller())
         .thenApply(response -> response.toBuilder().setHeader(header).build());
   }
 
@@ -207,21 +201,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return keys.thenAccept(access::writeKeys);
   }
 
-  @Override
-  public void leaseTimeToLive(
-      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-    Caller caller = CallerContext.caller();
-    ResponseMemory memory = ResponseMemory.ofCall(responses);
-    memory.reply(
-        observer,
-        forwarder
-            .call(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, request, caller)
-            .thenCompose(
-                ttl ->
-                    request.getKeys() && ttl.getTTL() >= 0
-                        ? withKeys(ttl, caller, memory)
-                        : CompletableFuture.completedFuture(ttl))
-            .thenApply(response -> response.toBuilder().setHeader(header()).build()));
+  private CompletableFuture<LeaseTimeToLiveResponse> leaseTimeToLive(
+      LeaseTimeToLiveRequest request, Call call) {
+    Caller caller = call.caller();
+    return forwarder
+        .call(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, request, caller)
+        .thenCompose(
+            ttl ->
+                request.getKeys() && ttl.getTTL() >= 0
+                    ? withKeys(ttl, call)
+                    : CompletableFuture.completedFuture(ttl))
+        .thenApply(response -> response.toBuilder().setHeader(header()).build());
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveLocally(
@@ -241,10 +231,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /** Adds the keys from this member's state, so that responses between members stay small. */
   private CompletableFuture<LeaseTimeToLiveResponse> withKeys(
-      LeaseTimeToLiveResponse ttl, @Nullable Caller caller, ResponseMemory memory) {
+      LeaseTimeToLiveResponse ttl, Call call) {
     Function<ResultMemory, LeaseTimeToLiveResponse> query =
-        result -> ttl.toBuilder().addAllKeys(readableKeys(ttl.getID(), caller, result)).build();
-    return router.readBarrier().thenCompose(passed -> read(memory, query));
+        result ->
+            ttl.toBuilder().addAllKeys(readableKeys(ttl.getID(), call.caller(), result)).build();
+    return router.readBarrier().thenCompose(passed -> read(call, query));
   }
 
   private List<ByteString> readableKeys(long lease, @Nullable Caller caller, ResultMemory memory) {
@@ -253,19 +244,17 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return keys;
   }
 
-  /** Runs a query on a read thread, because reading many leases or keys would block gRPC's event loop for too long. */
-  private <T> CompletableFuture<T> read(ResponseMemory memory, Function<ResultMemory, T> query) {
+  /** Runs a query on a read thread, because reading many leases or keys would block an event loop for too long. */
+  private <T> CompletableFuture<T> read(Call call, Function<ResultMemory, T> query) {
     CompletableFuture<T> response = new CompletableFuture<>();
-    reads.read(ClientId.ofCaller(), memory, response, query);
+    reads.read(call.client(), call.memory(), response, query);
     return response;
   }
 
-  @Override
-  public void leaseLeases(
-      LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-    Caller caller = CallerContext.caller();
-    ResponseMemory memory = ResponseMemory.ofCall(responses);
-    memory.reply(observer, read(memory, result -> list(caller, result)));
+  private CompletableFuture<LeaseLeasesResponse> leaseLeases(
+      LeaseLeasesRequest request, Call call) {
+    Caller caller = call.caller();
+    return read(call, result -> list(caller, result));
   }
 
   /** The leader sorts leases by remaining TTL. The user must have permission to read every key attached to a lease. */

@@ -1,10 +1,13 @@
 package io.balsa.kv.lock;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.election.CampaignRequest;
 import io.balsa.kv.proto.election.CampaignResponse;
-import io.balsa.kv.proto.election.ElectionGrpc;
 import io.balsa.kv.proto.election.LeaderKey;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.election.LeaderResponse;
@@ -12,17 +15,14 @@ import io.balsa.kv.proto.election.ProclaimRequest;
 import io.balsa.kv.proto.election.ProclaimResponse;
 import io.balsa.kv.proto.election.ResignRequest;
 import io.balsa.kv.proto.election.ResignResponse;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.watch.WatchHub;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * The Election service of the etcd v3 API. An election is a lock whose holder is the leader. The holder's key stores a
- * value that clients can read and observe. Handlers run on gRPC's event loops and don't block.
+ * value that clients can read and observe. Handlers run on event loops and don't block.
  */
-public final class ElectionService extends ElectionGrpc.ElectionImplBase {
+public final class ElectionService {
   private final LocalKvClient kv;
   private final WatchHub hub;
 
@@ -31,15 +31,21 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     this.hub = hub;
   }
 
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.CAMPAIGN, this::campaign);
+    handlers.unary(Rpc.PROCLAIM, this::proclaim);
+    handlers.unary(Rpc.LEADER, this::leader);
+    handlers.stream(Rpc.OBSERVE, this::observe);
+    handlers.unary(Rpc.RESIGN, this::resign);
+  }
+
   /** Unlike in etcd, a campaign fails if its key is deleted while the campaign is still waiting. */
-  @Override
-  public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
+  private CompletableFuture<CampaignResponse> campaign(CampaignRequest request, Call call) {
     LockQueueCall.Options options =
         new LockQueueCall.Options(
             request.getLease(), request.getValue(), true, KvError.ELECTION_NOT_LEADER);
-    LockQueueCall<CampaignResponse> call =
-        new LockQueueCall<>(
-            new LockQueue(kv.forCaller(), request.getName()),
+    return new LockQueueCall<>(
+            new LockQueue(kv.forCaller(call), request.getName()),
             hub,
             options,
             grant ->
@@ -51,21 +57,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                             .setKey(grant.ticket().key())
                             .setRev(grant.ticket().createRevision())
                             .setLease(grant.lease()))
-                    .build());
-    UnaryReply.send(observer, call.start());
+                    .build())
+        .start();
   }
 
-  @Override
-  public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-    UnaryReply.send(observer, LockErrors.withoutCode(proclaim(request)));
+  private CompletableFuture<ProclaimResponse> proclaim(ProclaimRequest request, Call call) {
+    return LockErrors.withoutCode(updateValue(request, call));
   }
 
-  private CompletableFuture<ProclaimResponse> proclaim(ProclaimRequest request) {
+  private CompletableFuture<ProclaimResponse> updateValue(ProclaimRequest request, Call call) {
     if (!request.hasLeader()) {
       return CompletableFuture.failedFuture(KvError.ELECTION_NO_LEADER_KEY.exception());
     }
     LeaderKey leader = request.getLeader();
-    return queueOf(leader)
+    return queueOf(leader, call)
         .updateValue(ticketOf(leader), leader.getLease(), request.getValue())
         .thenApply(ElectionService::toProclaimResponse);
   }
@@ -77,10 +82,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     return ProclaimResponse.newBuilder().setHeader(response.getHeader()).build();
   }
 
-  @Override
-  public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    LockQueue queue = new LockQueue(kv.forCaller(), request.getName());
-    UnaryReply.send(observer, kv.readLinearizable(queue::holder).thenApply(this::toLeaderResponse));
+  private CompletableFuture<LeaderResponse> leader(LeaderRequest request, Call call) {
+    LockQueue queue = new LockQueue(kv.forCaller(call), request.getName());
+    return kv.readLinearizable(queue::holder).thenApply(this::toLeaderResponse);
   }
 
   private LeaderResponse toLeaderResponse(LockQueue.Holder result) {
@@ -90,33 +94,27 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         .build();
   }
 
-  @Override
-  public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    new LeaderObserver(
-            new LockQueue(kv.forCaller(), request.getName()),
-            hub,
-            (ServerCallStreamObserver<LeaderResponse>) observer)
-        .start();
+  private void observe(LeaderRequest request, StreamCall<LeaderResponse> call) {
+    new LeaderObserver(new LockQueue(kv.forCaller(call), request.getName()), hub, call).start();
   }
 
   /** Resigns from an election. Succeeds even if the client is no longer the leader. */
-  @Override
-  public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
-    UnaryReply.send(observer, LockErrors.withoutCode(resign(request)));
+  private CompletableFuture<ResignResponse> resign(ResignRequest request, Call call) {
+    return LockErrors.withoutCode(release(request, call));
   }
 
-  private CompletableFuture<ResignResponse> resign(ResignRequest request) {
+  private CompletableFuture<ResignResponse> release(ResignRequest request, Call call) {
     if (!request.hasLeader()) {
       return CompletableFuture.failedFuture(KvError.ELECTION_NO_LEADER_KEY.exception());
     }
     LeaderKey leader = request.getLeader();
-    return queueOf(leader)
+    return queueOf(leader, call)
         .release(ticketOf(leader))
         .thenApply(response -> ResignResponse.newBuilder().setHeader(response.getHeader()).build());
   }
 
-  private LockQueue queueOf(LeaderKey leader) {
-    return new LockQueue(kv.forCaller(), leader.getName());
+  private LockQueue queueOf(LeaderKey leader, Call call) {
+    return new LockQueue(kv.forCaller(call), leader.getName());
   }
 
   private static LockTicket ticketOf(LeaderKey leader) {

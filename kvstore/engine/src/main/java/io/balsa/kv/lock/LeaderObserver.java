@@ -2,6 +2,7 @@ package io.balsa.kv.lock;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.ResponseHeader;
@@ -10,11 +11,9 @@ import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.election.LeaderResponse;
-import io.balsa.kv.rpc.GrpcErrors;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchSink;
 import io.balsa.kv.watch.WatchStream;
-import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Streams an election to a client: each leader, and each value that the leader proclaims. The stream may skip a leader
  * that was quickly replaced, but never the current leader.
  *
- * <p>The gRPC call isn't thread-safe. Reads and watches never overlap, so only one thread at a time writes to the call.
+ * <p>Reads and watches never overlap, so the responses are in order.
  */
 final class LeaderObserver {
-
   /*
    *            no leader                 first put
    *    READ ─────────────────► AWAIT ─────────────────┐
@@ -41,21 +39,19 @@ final class LeaderObserver {
    */
   private final LockQueue queue;
   private final WatchHub hub;
-  private final ServerCallStreamObserver<LeaderResponse> call;
+  private final StreamCall<LeaderResponse> call;
 
   private volatile @Nullable WatchStream stream;
-  private volatile boolean isCancelled;
 
-  LeaderObserver(LockQueue queue, WatchHub hub, ServerCallStreamObserver<LeaderResponse> call) {
+  LeaderObserver(LockQueue queue, WatchHub hub, StreamCall<LeaderResponse> call) {
     this.queue = queue;
     this.hub = hub;
     this.call = call;
   }
 
-  /** Must be called before the service method returns, because gRPC accepts no further handlers after that. */
   void start() {
-    call.setOnReadyHandler(this::onReady);
-    call.setOnCancelHandler(this::onCancel);
+    call.onReady(this::onReady);
+    call.onEnd(this::onCancel);
     handleHolder(queue.kv().readLinearizable(queue::holder));
   }
 
@@ -67,7 +63,6 @@ final class LeaderObserver {
   }
 
   private void onCancel() {
-    isCancelled = true; // Set first, because watch() checks this flag after storing its stream.
     WatchStream current = stream;
     if (current != null) {
       current.onCancel();
@@ -78,11 +73,11 @@ final class LeaderObserver {
     var unused =
         reading.whenComplete(
             (result, failure) -> {
-              if (isCancelled) {
+              if (call.isClosed()) {
                 return;
               }
               if (failure != null) {
-                call.onError(GrpcErrors.of(failure));
+                call.fail(failure);
               } else {
                 onHolder(result);
               }
@@ -106,7 +101,7 @@ final class LeaderObserver {
   }
 
   private void sendLeader(ResponseHeader header, KeyValue leader) {
-    call.onNext(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    call.send(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
   }
 
   private void watch(ObserverWatch step, WatchCreateRequest.Builder request) {
@@ -115,7 +110,7 @@ final class LeaderObserver {
     step.stream = next;
     stream = next; // Stored before open(): an open stream may wait for an onReady() call.
     next.open();
-    if (isCancelled) {
+    if (call.isClosed()) {
       next.onCancel();
     }
   }
@@ -148,7 +143,7 @@ final class LeaderObserver {
     @Override
     public final void send(WatchResponse response) {
       if (KeyDeletionWaiter.isRefusal(response)) {
-        end(() -> call.onError(GrpcErrors.of(KvError.TOO_MANY_REQUESTS)));
+        end(() -> call.fail(KvError.TOO_MANY_REQUESTS.exception()));
       } else if (response.getCanceled()) {
         end(() -> handleHolder(queue.kv().readApplied(queue::holder)));
       }
@@ -174,7 +169,7 @@ final class LeaderObserver {
     public final void fail(KvError error) {
       if (!hasEnded) {
         hasEnded = true;
-        call.onError(GrpcErrors.of(error));
+        call.fail(error.exception());
       }
     }
   }

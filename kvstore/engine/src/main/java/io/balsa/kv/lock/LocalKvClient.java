@@ -1,6 +1,7 @@
 package io.balsa.kv.lock;
 
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Call;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
@@ -11,7 +12,6 @@ import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvResult;
@@ -51,9 +51,9 @@ public final class LocalKvClient {
     this.caller = caller;
   }
 
-  /** Returns a client for the user of the current gRPC call. The client can be used on any thread. */
-  LocalKvClient forCaller() {
-    return new LocalKvClient(parts, CallerContext.caller());
+  /** Returns a client for the user of a call. The client can be used on any thread. */
+  LocalKvClient forCaller(Call call) {
+    return new LocalKvClient(parts, call.caller());
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {

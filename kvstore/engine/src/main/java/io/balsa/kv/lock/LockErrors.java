@@ -2,7 +2,7 @@ package io.balsa.kv.lock;
 
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.api.KvException;
-import io.grpc.Status;
+import io.balsa.kv.rpc.CallException;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -22,7 +22,7 @@ final class LockErrors {
     if (KvException.unwrap(failure) instanceof KvException rejection) {
       Code code = rejection.error().code();
       if (code != Code.UNAVAILABLE && code != Code.CANCELLED && code != Code.UNKNOWN) {
-        return Status.UNKNOWN.withDescription(rejection.error().text()).asRuntimeException();
+        return new CallException(Code.UNKNOWN, rejection.error().text());
       }
     }
     return failure;

@@ -1,12 +1,11 @@
 package io.balsa.kv.lock;
 
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.watch.WatchFeature;
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
 
 /** The Lock and Election services. Thread-safe. */
 public final class LockFeature implements Feature {
@@ -27,7 +26,8 @@ public final class LockFeature implements Feature {
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(locks.bindService(), elections.bindService());
+  public void serve(Handlers handlers) {
+    locks.serve(handlers);
+    elections.serve(handlers);
   }
 }

@@ -6,7 +6,6 @@ import io.balsa.kv.proto.DowngradeRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.state.KvStateMachine;
@@ -33,8 +32,7 @@ final class DowngradeValidator {
     this.state = state;
   }
 
-  CompletableFuture<Void> handle(DowngradeRequest request) {
-    KvCommand.Builder command = CallerContext.command();
+  CompletableFuture<Void> handle(DowngradeRequest request, KvCommand.Builder command) {
     return switch (request.getAction()) {
       case VALIDATE -> validate(request.getVersion()).thenAccept(target -> {});
       case ENABLE -> validate(request.getVersion()).thenCompose(target -> enable(command, target));

@@ -1,6 +1,10 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.StreamCall;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmResponse;
@@ -13,7 +17,6 @@ import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.HashRequest;
 import io.balsa.kv.proto.HashResponse;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.ResponseHeader;
@@ -21,24 +24,21 @@ import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.proto.command.CommandDone;
+import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
-import io.balsa.kv.rpc.CallerContext;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.NodeStatus;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** The Maintenance service of the etcd v3 API. Handlers run on gRPC's event loops and don't block. */
-public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase
-    implements AutoCloseable {
+/** The Maintenance service of the etcd v3 API, and the Standby service. Handlers run on event loops and don't block. */
+public final class MaintenanceService implements AutoCloseable {
   private final MemberContext member;
   private final RequestRouter router;
   private final KvStateMachine state;
@@ -59,14 +59,19 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     this.downgrades = new DowngradeValidator(router, state);
   }
 
-  @Override
-  public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    CompletableFuture<StatusResponse> answer = new CompletableFuture<>();
-    UnaryReply.send(observer, answer);
-    var unused = answer.completeAsync(this::status, Runnable::run);
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.STATUS, this::status);
+    handlers.unary(Rpc.ALARM, this::alarm);
+    handlers.unary(Rpc.DEFRAGMENT, this::defragment);
+    handlers.unary(Rpc.DOWNGRADE, this::downgrade);
+    handlers.unary(Rpc.HASH, this::hash);
+    handlers.stream(Rpc.SNAPSHOT, this::snapshot);
+    handlers.unary(Rpc.HASH_KV, this::hashKV);
+    handlers.unary(Rpc.MOVE_LEADER, this::moveLeader);
+    handlers.unary(Rpc.FOLLOW, this::follow);
   }
 
-  private StatusResponse status() {
+  private CompletableFuture<StatusResponse> status(StatusRequest request, Call call) {
     NodeStatus node = router.replica().status();
     StatusResponse.Builder status =
         StatusResponse.newBuilder()
@@ -86,18 +91,15 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             leader -> status.setLeader(MemberId.of(leader).value()),
             () -> status.addErrors(KvError.NO_LEADER.text()));
     state.alarms().active().forEach(alarm -> status.addErrors(alarm.toString()));
-    return status.build();
+    return CompletableFuture.completedFuture(status.build());
   }
 
-  @Override
-  public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
-    UnaryReply.send(
-        observer,
-        switch (request.getAction()) {
-          case GET -> router.commandBarrier().thenApply(passed -> activeAlarms(request.getAlarm()));
-          case ACTIVATE, DEACTIVATE -> changeAlarm(request);
-          case UNRECOGNIZED -> CompletableFuture.failedFuture(KvError.UNKNOWN_METHOD.exception());
-        });
+  private CompletableFuture<AlarmResponse> alarm(AlarmRequest request, Call call) {
+    return switch (request.getAction()) {
+      case GET -> router.commandBarrier().thenApply(passed -> activeAlarms(request.getAlarm()));
+      case ACTIVATE, DEACTIVATE -> changeAlarm(request, call);
+      case UNRECOGNIZED -> CompletableFuture.failedFuture(KvError.UNKNOWN_METHOD.exception());
+    };
   }
 
   /** Returns all alarms, or those of one type. Like etcd, ignores the member id in the request. */
@@ -111,9 +113,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     return response.build();
   }
 
-  private CompletableFuture<AlarmResponse> changeAlarm(AlarmRequest request) {
+  private CompletableFuture<AlarmResponse> changeAlarm(AlarmRequest request, Call call) {
     return router
-        .propose(CallerContext.command().setAlarm(request))
+        .propose(call.command().setAlarm(request))
         .thenApply(result -> CommandResults.of(result, AlarmResponse.class))
         .thenApply(
             done ->
@@ -121,48 +123,37 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /** Responds when the space has been reclaimed. Reads and writes continue in the meantime. */
-  @Override
-  public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
-    UnaryReply.send(
-        observer, quota.reclaim().thenApply(done -> DefragmentResponse.getDefaultInstance()));
+  private CompletableFuture<DefragmentResponse> defragment(DefragmentRequest request, Call call) {
+    return quota.reclaim().thenApply(done -> DefragmentResponse.getDefaultInstance());
   }
 
-  @Override
-  public void downgrade(DowngradeRequest request, StreamObserver<DowngradeResponse> observer) {
-    UnaryReply.send(
-        observer,
-        downgrades
-            .handle(request)
-            .thenApply(
-                done ->
-                    DowngradeResponse.newBuilder()
-                        .setHeader(header())
-                        .setVersion(ServerVersion.CLUSTER_MINOR)
-                        .build()));
+  private CompletableFuture<DowngradeResponse> downgrade(DowngradeRequest request, Call call) {
+    return downgrades
+        .handle(request, call.command())
+        .thenApply(
+            done ->
+                DowngradeResponse.newBuilder()
+                    .setHeader(header())
+                    .setVersion(ServerVersion.CLUSTER_MINOR)
+                    .build());
   }
 
-  @Override
-  public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
+  private CompletableFuture<HashResponse> hash(HashRequest request, Call call) {
     CompletableFuture<HashResponse> answer = new CompletableFuture<>();
-    UnaryReply.send(observer, answer);
     hashes.read(
         answer,
         () -> HashResponse.newBuilder().setHeader(header()).setHash(state.hashOfRows()).build());
+    return answer;
   }
 
-  @Override
-  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-    snapshots.send(
-        request.getFormat(),
-        header().build(),
-        (ServerCallStreamObserver<SnapshotResponse>) observer);
+  private void snapshot(SnapshotRequest request, StreamCall<SnapshotResponse> call) {
+    snapshots.send(request.getFormat(), header().build(), call);
   }
 
-  @Override
-  public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
+  private CompletableFuture<HashKVResponse> hashKV(HashKVRequest request, Call call) {
     CompletableFuture<HashKVResponse> answer = new CompletableFuture<>();
-    UnaryReply.send(observer, answer);
     hashes.read(answer, () -> hashKv(request.getRevision()));
+    return answer;
   }
 
   private HashKVResponse hashKv(long revision) {
@@ -175,10 +166,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         .build();
   }
 
-  @Override
-  public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
+  private CompletableFuture<MoveLeaderResponse> moveLeader(MoveLeaderRequest request, Call call) {
     MemberId target = new MemberId(request.getTargetID());
-    UnaryReply.send(observer, LeadershipMover.to(target, member, CallerContext.caller()));
+    return LeadershipMover.to(target, member, call.caller());
+  }
+
+  /** Receives the changes of the cluster that a standby cluster follows. */
+  private CompletableFuture<CommandDone> follow(FollowedChanges changes, Call call) {
+    return router
+        .propose(call.command().setFollowedChanges(changes))
+        .thenApply(result -> CommandResults.of(result, CommandDone.class));
   }
 
   private ResponseHeader.Builder header() {

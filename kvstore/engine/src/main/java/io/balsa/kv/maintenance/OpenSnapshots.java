@@ -1,9 +1,10 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.StreamPump.Source;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.rpc.StreamPump.Source;
-import io.grpc.Status;
+import io.balsa.kv.rpc.CallException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -70,11 +71,10 @@ final class OpenSnapshots {
     @Override
     public synchronized @Nullable SnapshotResponse next() throws IOException {
       if (source == null) {
-        throw Status.ABORTED
-            .withDescription(
-                "the snapshot was cancelled because the client read nothing for a minute and"
-                    + " another client requested a snapshot; start again")
-            .asRuntimeException();
+        throw new CallException(
+            Code.ABORTED,
+            "the snapshot was cancelled because the client read nothing for a minute and"
+                + " another client requested a snapshot; start again");
       }
       lastMessageNanos = nanoTime.getAsLong();
       return source.next();

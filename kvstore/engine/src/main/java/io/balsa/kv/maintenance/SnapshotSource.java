@@ -2,9 +2,9 @@ package io.balsa.kv.maintenance;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.maintenance.snapshot.SnapshotArchive;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.rpc.StreamPump;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

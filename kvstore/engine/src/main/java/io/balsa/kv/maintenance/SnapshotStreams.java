@@ -1,5 +1,10 @@
 package io.balsa.kv.maintenance;
 
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.StreamCall;
+import io.balsa.kv.call.StreamPump;
 import io.balsa.kv.maintenance.bbolt.BboltEncoder;
 import io.balsa.kv.maintenance.etcd.EtcdExport;
 import io.balsa.kv.maintenance.snapshot.SnapshotEncoder;
@@ -7,14 +12,12 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.SnapshotRequest.Format;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.request.MemberDirectory;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.rpc.ServerVersion;
-import io.balsa.kv.rpc.StreamPump;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.raft.spi.RaftRuntime;
-import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -40,27 +43,27 @@ final class SnapshotStreams implements AutoCloseable {
   }
 
   /** @param self the cluster and the member that the snapshot names as its origin */
-  void send(Format format, ResponseHeader self, ServerCallStreamObserver<SnapshotResponse> call) {
+  void send(Format format, ResponseHeader self, StreamCall<SnapshotResponse> call) {
     StreamPump.send(
         call,
         threads,
         CompletableFuture.completedFuture(true),
-        () -> snapshots.open(() -> open(format, self, call)));
+        () -> snapshots.open(() -> open(format, self, call)),
+        0);
   }
 
-  private SnapshotSource open(
-      Format format, ResponseHeader self, ServerCallStreamObserver<?> call) {
+  private SnapshotSource open(Format format, ResponseHeader self, Call call) {
     return switch (format) {
       case ETCD -> openEtcdDatabase(call);
       case BALSA -> openArchive(self);
       case UNRECOGNIZED ->
-          throw Status.INVALID_ARGUMENT
-              .withDescription("unknown snapshot format: this server supports ETCD and BALSA")
-              .asRuntimeException();
+          throw new CallException(
+              Code.INVALID_ARGUMENT,
+              "unknown snapshot format: this server supports ETCD and BALSA");
     };
   }
 
-  private SnapshotSource openEtcdDatabase(ServerCallStreamObserver<?> call) {
+  private SnapshotSource openEtcdDatabase(Call call) {
     PublishedState now = state.retain();
     try {
       BboltEncoder database =
@@ -77,9 +80,9 @@ final class SnapshotStreams implements AutoCloseable {
     }
   }
 
-  private static void failIfCancelled(ServerCallStreamObserver<?> call) {
-    if (call.isCancelled()) {
-      throw Status.CANCELLED.asRuntimeException();
+  private static void failIfCancelled(Call call) {
+    if (call.isClosed()) {
+      throw KvError.REQUEST_CANCELED.exception();
     }
   }
 

@@ -1,8 +1,10 @@
 package io.balsa.kv.members;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.model.MemberId;
-import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.MemberAddResponse;
@@ -17,21 +19,18 @@ import io.balsa.kv.proto.MemberUpdateResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.rpc.CallerContext;
-import io.balsa.kv.rpc.UnaryReply;
 import io.balsa.raft.model.MembershipChange;
-import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Cluster service of the etcd v3 API. A call that changes the member list completes when this member has applied the
- * change. Handlers run on gRPC's event loops and don't block.
+ * change. Handlers run on event loops and don't block.
  */
-public final class ClusterService extends ClusterGrpc.ClusterImplBase {
+public final class ClusterService {
   private final MemberContext context;
   private final ClusterMembers members;
   private final MemberChanger changer;
@@ -49,28 +48,28 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     this.changer = changer;
   }
 
-  @Override
-  public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
+  void serve(Handlers handlers) {
+    handlers.unary(Rpc.MEMBER_LIST, this::memberList);
+    handlers.unary(Rpc.MEMBER_ADD, this::memberAdd);
+    handlers.unary(Rpc.MEMBER_REMOVE, this::memberRemove);
+    handlers.unary(Rpc.MEMBER_UPDATE, this::memberUpdate);
+    handlers.unary(Rpc.MEMBER_PROMOTE, this::memberPromote);
+  }
+
+  private CompletableFuture<MemberListResponse> memberList(MemberListRequest request, Call call) {
     CompletableFuture<Void> barrier =
         request.getLinearizable()
             ? context.router().readBarrier()
             : CompletableFuture.completedFuture(null);
-    UnaryReply.send(
-        observer,
-        barrier.thenApply(
-            passed ->
-                MemberListResponse.newBuilder()
-                    .setHeader(header())
-                    .addAllMembers(members.members())
-                    .build()));
+    return barrier.thenApply(
+        passed ->
+            MemberListResponse.newBuilder()
+                .setHeader(header())
+                .addAllMembers(members.members())
+                .build());
   }
 
-  @Override
-  public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
-    UnaryReply.send(observer, checked(() -> add(request)));
-  }
-
-  private CompletableFuture<MemberAddResponse> add(MemberAddRequest request) {
+  private CompletableFuture<MemberAddResponse> memberAdd(MemberAddRequest request, Call call) {
     List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
     Member added =
         Member.newBuilder()
@@ -79,7 +78,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
             .setIsLearner(request.getIsLearner())
             .build();
     changer.rules(context.replica().status()).checkQuorumForAdding(added.getIsLearner());
-    return change(rules -> rules.add(added))
+    return change(call.caller(), rules -> rules.add(added))
         .thenApply(
             done ->
                 MemberAddResponse.newBuilder()
@@ -99,15 +98,11 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     return id;
   }
 
-  @Override
-  public void memberRemove(
-      MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> observer) {
-    UnaryReply.send(observer, checked(() -> remove(new MemberId(request.getID()))));
-  }
-
-  private CompletableFuture<MemberRemoveResponse> remove(MemberId id) {
+  private CompletableFuture<MemberRemoveResponse> memberRemove(
+      MemberRemoveRequest request, Call call) {
+    MemberId id = new MemberId(request.getID());
     changer.rules(context.replica().status()).checkQuorumForRemoving(id);
-    return change(rules -> rules.remove(id))
+    return change(call.caller(), rules -> rules.remove(id))
         .thenApply(
             done ->
                 MemberRemoveResponse.newBuilder()
@@ -116,19 +111,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                     .build());
   }
 
-  @Override
-  public void memberUpdate(
-      MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> observer) {
-    UnaryReply.send(observer, checked(() -> update(request)));
-  }
-
-  private CompletableFuture<MemberUpdateResponse> update(MemberUpdateRequest request) {
+  private CompletableFuture<MemberUpdateResponse> memberUpdate(
+      MemberUpdateRequest request, Call call) {
     MemberId id = new MemberId(request.getID());
     if (members.member(id).isEmpty() && !MemberUrls.arePeerUrls(request.getPeerURLsList())) {
       throw KvError.MEMBER_NOT_FOUND.exception();
     }
     List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
-    return change(rules -> rules.update(id, urls))
+    return change(call.caller(), rules -> rules.update(id, urls))
         .thenApply(
             done ->
                 MemberUpdateResponse.newBuilder()
@@ -137,37 +127,25 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
                     .build());
   }
 
-  @Override
-  public void memberPromote(
-      MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> observer) {
-    UnaryReply.send(
-        observer,
-        change(rules -> rules.promote(new MemberId(request.getID())))
-            .thenApply(
-                done ->
-                    MemberPromoteResponse.newBuilder()
-                        .setHeader(header())
-                        .addAllMembers(members.members())
-                        .build()));
+  private CompletableFuture<MemberPromoteResponse> memberPromote(
+      MemberPromoteRequest request, Call call) {
+    return change(call.caller(), rules -> rules.promote(new MemberId(request.getID())))
+        .thenApply(
+            done ->
+                MemberPromoteResponse.newBuilder()
+                    .setHeader(header())
+                    .addAllMembers(members.members())
+                    .build());
   }
 
   /** Checks the caller's permission at each attempt, after the read barrier. */
-  private CompletableFuture<Void> change(Function<MemberRules, MembershipChange> plan) {
-    Caller caller = CallerContext.caller();
+  private CompletableFuture<Void> change(
+      @Nullable Caller caller, Function<MemberRules, MembershipChange> plan) {
     return changer.change(
         rules -> {
           context.requireRoot(caller);
           return Optional.of(plan.apply(rules));
         });
-  }
-
-  /** Runs the call and converts any exception that it throws into a failed future. */
-  private static <T> CompletableFuture<T> checked(Supplier<CompletableFuture<T>> call) {
-    try {
-      return call.get();
-    } catch (RuntimeException refusal) {
-      return CompletableFuture.failedFuture(refusal);
-    }
   }
 
   private ResponseHeader.Builder header() {

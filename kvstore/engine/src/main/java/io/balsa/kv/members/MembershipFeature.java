@@ -1,11 +1,10 @@
 package io.balsa.kv.members;
 
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerNetwork;
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The feature for membership: the Cluster service and the requests of processes that aren't members. Thread-safe. */
@@ -46,7 +45,7 @@ public final class MembershipFeature implements Feature {
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(service.bindService());
+  public void serve(Handlers handlers) {
+    service.serve(handlers);
   }
 }

@@ -2,52 +2,30 @@ package io.balsa.kv.quota;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.LogLimiter;
-import io.balsa.kv.rpc.CheckingListener;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.rpc.ClientRejections;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Rejects the calls that exceed the rate limit of their client. Must run after authentication. Thread-safe. */
-public final class RateLimiter implements ServerInterceptor {
+/** Rejects the calls that exceed the rate limit of their client. Thread-safe. */
+public final class RateLimiter {
   private static final Logger LOG = LoggerFactory.getLogger(RateLimiter.class);
-
-  /**
-   * The calls that read or write keys. A client over its limit must still be able to renew and release its leases and
-   * locks, and an operator must be able to maintain the cluster. Watches are limited by their memory.
-   */
-  private static final Set<String> LIMITED_METHODS =
-      Set.of(
-          "etcdserverpb.KV/Range",
-          "etcdserverpb.KV/RangeStream",
-          "etcdserverpb.KV/Put",
-          "etcdserverpb.KV/DeleteRange",
-          "etcdserverpb.KV/Txn",
-          "etcdserverpb.Lease/LeaseGrant",
-          "v3lockpb.Lock/Lock",
-          "v3electionpb.Election/Campaign",
-          "v3electionpb.Election/Proclaim",
-          "v3electionpb.Election/Leader",
-          "balsa.kv.Admin/ListKeys",
-          "balsa.kv.Admin/KeyHistory");
 
   private final Map<String, Long> callsPerSecond;
   private final long otherClients;
+  private final LongSupplier nanoClock;
   private final ClientRejections rejections;
   private final TokenBuckets buckets = new TokenBuckets();
 
   /** The log lines of each name with a limit of its own, and of all other clients together. */
   private final Map<String, LogLimiter> lines = new ConcurrentHashMap<>();
 
-  public RateLimiter(QuotaSettings settings, ClientRejections rejections) {
+  public RateLimiter(QuotaSettings settings, ClientRejections rejections, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.callsPerSecond = settings.callsPerSecond();
     this.otherClients =
         callsPerSecond.getOrDefault(QuotaSettings.OTHER_CLIENTS, QuotaSettings.UNLIMITED);
@@ -62,23 +40,15 @@ public final class RateLimiter implements ServerInterceptor {
         limit == QuotaSettings.UNLIMITED ? "none" : limit + " calls per second");
   }
 
-  @Override
-  public <Q, R> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (callsPerSecond.isEmpty()
-        || !LIMITED_METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
-      return next.startCall(call, headers);
+  /** @throws io.balsa.kv.api.KvException TOO_MANY_REQUESTS if a further call exceeds the limit */
+  public void admit(ClientId client) {
+    if (callsPerSecond.isEmpty()) {
+      return;
     }
-    // The user is only known when the request has arrived.
-    return new CheckingListener<>(
-        call, request -> admit(ClientId.of(call.getAttributes())), next.startCall(call, headers));
-  }
-
-  private void admit(ClientId client) {
     long limit = callsPerSecond.getOrDefault(client.name(), otherClients);
     // A name has one limit on all hosts. Only clients without a name are told apart by their host.
     ClientId owner = client.name().isEmpty() ? client : new ClientId(client.name(), "");
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     if (limit == QuotaSettings.UNLIMITED || buckets.tryTake(owner, limit, now)) {
       return;
     }

@@ -1,11 +1,10 @@
 package io.balsa.kv.request;
 
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
+import io.balsa.kv.call.Handlers;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One feature of a member, such as leases or watches: its gRPC services and the background work behind them.
+ * One feature of a member, such as leases or watches: its RPCs and the background work behind them.
  *
  * <p>A member constructs all features before it starts the Raft node, which then applies entries at once. A feature
  * must therefore register its listeners with the state in its constructor. The member
@@ -18,7 +17,8 @@ public interface Feature extends AutoCloseable {
     return getClass().getSimpleName();
   }
 
-  List<ServerServiceDefinition> services();
+  /** Adds the handlers of its RPCs. */
+  default void serve(Handlers handlers) {}
 
   /** Starts the background work. Called once, after the node has started. */
   default void start() {}

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.peer.PeerRequest;
 import io.balsa.kv.proto.peer.PeerResponse;
-import io.balsa.kv.rpc.GrpcErrors;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.CallStatus;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -47,7 +48,7 @@ public final class PeerCalls {
   }
 
   /**
-   * Calls a method once. The future fails with a {@link io.grpc.StatusRuntimeException} if the member returns an error,
+   * Calls a method once. The future fails with a {@link CallException} if the member returns an error,
    * and with a {@link io.balsa.kv.model.NoResponseException} if no response arrives.
    */
   public <Q extends Message, R extends Message> CompletableFuture<R> call(
@@ -69,9 +70,7 @@ public final class PeerCalls {
   private static ByteString bodyOf(Bytes encoded) {
     PeerResponse response = parse(PeerResponse.parser(), encoded.readWith(ByteString::copyFrom));
     if (response.getCode() != 0) {
-      throw Status.fromCodeValue(response.getCode())
-          .withDescription(response.getError())
-          .asRuntimeException();
+      throw new CallException(Code.of(response.getCode()), response.getError());
     }
     return response.getBody();
   }
@@ -88,9 +87,9 @@ public final class PeerCalls {
       PeerRequest request = parse(PeerRequest.parser(), encoded.readWith(ByteString::copyFrom));
       Handler<ByteString, ? extends Message> handler = handlers.get(request.getMethod());
       if (handler == null) {
-        throw Status.UNAVAILABLE
-            .withDescription("the member is starting, or its version lacks " + request.getMethod())
-            .asRuntimeException();
+        throw new CallException(
+            Code.UNAVAILABLE,
+            "the member is starting, or its version lacks " + request.getMethod());
       }
       return handler.handle(request.getBody(), request.hasCaller() ? request.getCaller() : null);
     } catch (RuntimeException e) {
@@ -103,8 +102,8 @@ public final class PeerCalls {
     if (failure == null) {
       response.setBody(body.toByteString());
     } else {
-      Status status = GrpcErrors.of(failure).getStatus();
-      response.setCode(status.getCode().value()).setError(String.valueOf(status.getDescription()));
+      CallStatus status = CallStatus.of(failure);
+      response.setCode(status.code().number()).setError(status.text());
     }
     return Bytes.wrap(response.build().toByteArray());
   }

@@ -99,7 +99,7 @@ public final class RequestRouter implements AutoCloseable {
 
   /**
    * Proposes a command and completes with its result once this member has applied it. A client's command must start as
-   * {@link io.balsa.kv.rpc.CallerContext#command}. After a TIMEOUT, the command may still be applied. Fails with
+   * {@link io.balsa.kv.call.Call#command}. After a TIMEOUT, the command may still be applied. Fails with
    * NOT_PROPOSED if this member finds no leader in time.
    */
   public CompletableFuture<KvResult> propose(KvCommand.Builder command) {

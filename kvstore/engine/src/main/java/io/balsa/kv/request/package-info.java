@@ -1,6 +1,6 @@
 /**
- * The path from the gRPC services to Raft: proposals and read barriers with retries, response headers, and channels to
- * the leader and to this member's own services.
+ * The path from the features to Raft: proposals and read barriers with retries, response headers, and calls of
+ * other members.
  *
  * <p>Depends on {@code state}, {@code rpc} and the Raft API. Thread-safe; no method blocks.
  */

@@ -1,7 +1,7 @@
 package io.balsa.kv.rpc;
 
+import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.state.KvResult;
-import io.grpc.Status;
 
 /** Extracts the response from the result of a command. */
 public final class CommandResults {
@@ -16,10 +16,9 @@ public final class CommandResults {
     if (result instanceof KvResult.Failed failed) {
       throw failed.error().exception();
     }
-    throw Status.RESOURCE_EXHAUSTED
-        .withDescription(
-            "etcdserver: the request was applied, but its response doesn't fit into the"
-                + " memory of this member; read fewer keys in a transaction that writes")
-        .asRuntimeException();
+    throw new CallException(
+        Code.RESOURCE_EXHAUSTED,
+        "etcdserver: the request was applied, but its response doesn't fit into the"
+            + " memory of this member; read fewer keys in a transaction that writes");
   }
 }

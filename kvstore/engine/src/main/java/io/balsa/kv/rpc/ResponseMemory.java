@@ -1,8 +1,6 @@
 package io.balsa.kv.rpc;
 
 import io.balsa.kv.model.ResponseTooLargeException;
-import io.grpc.Context;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +16,7 @@ public final class ResponseMemory {
   /** The factor by which the reservation grows with each attempt. */
   private static final int GROWTH = 4;
 
-  private static final Context.Key<Shared> SHARED = Context.key("response memory");
-
   private final MemoryBudget budget;
-  private final boolean isShared;
   private final int copies;
 
   /** The memory that the current read needs so far. */
@@ -35,36 +30,10 @@ public final class ResponseMemory {
   private volatile MemoryBudget.@Nullable Reservation reservation;
   private volatile boolean isReleased;
 
-  /** A reservation for one or several copies of a response. Its owner releases it, not this class. */
-  private record Shared(MemoryBudget.Reservation reservation, int copies) {}
-
   /** @param copies how many times the response is in memory at once */
   public ResponseMemory(MemoryBudget budget, int copies) {
     this.budget = budget;
-    this.isShared = false;
     this.copies = copies;
-  }
-
-  private ResponseMemory(MemoryBudget budget, @Nullable Shared shared) {
-    this.budget = budget;
-    this.isShared = shared != null;
-    this.reservation = shared == null ? null : shared.reservation();
-    this.copies = shared == null ? 1 : shared.copies();
-  }
-
-  /** Creates the memory for the response of the current gRPC call. The response must be sent with {@link #reply}. */
-  public static ResponseMemory ofCall(MemoryBudget budget) {
-    return new ResponseMemory(budget, SHARED.get());
-  }
-
-  /** Creates the memory for a response that is sent in several messages. The caller must close the reservation. */
-  public static ResponseMemory ofStream(MemoryBudget budget, MemoryBudget.Reservation reservation) {
-    return new ResponseMemory(budget, new Shared(reservation, 1));
-  }
-
-  /** Returns a context in which calls use this reservation. The caller must close the reservation. */
-  public static Context share(MemoryBudget.Reservation reservation, int copies) {
-    return Context.current().withValue(SHARED, new Shared(reservation, copies));
   }
 
   /**
@@ -126,7 +95,8 @@ public final class ResponseMemory {
     }
   }
 
-  private MemoryBudget.Reservation reservation() {
+  /** Returns the reservation, for a response whose size the caller knows. */
+  public MemoryBudget.Reservation reservation() {
     MemoryBudget.Reservation current = reservation;
     if (current == null) {
       current = budget.open();
@@ -148,18 +118,6 @@ public final class ResponseMemory {
     MemoryBudget.Reservation current = reservation;
     if (current != null) {
       current.close();
-    }
-  }
-
-  /**
-   * Sends the response like {@link UnaryReply#send}, and releases the memory when the call has ended: after the socket
-   * has accepted the whole response, or after the client has cancelled the call.
-   */
-  public <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {
-    if (isShared) {
-      UnaryReply.send(observer, answer);
-    } else {
-      UnaryReply.send(observer, answer, this::release);
     }
   }
 }

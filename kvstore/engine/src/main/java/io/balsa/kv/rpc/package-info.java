@@ -1,9 +1,7 @@
 /**
- * Helpers for gRPC services: responses, error mapping, streaming with back-pressure, the caller's context, and the
- * scheduler of reads.
+ * What the calls of all clients share: statuses, memory budgets, and the {@link io.balsa.kv.rpc.Scheduler} of reads.
  *
- * <p>Depends on {@code state} and {@code model} for results and errors, and on gRPC. Services call these helpers on
- * gRPC's event loops; only {@link io.balsa.kv.rpc.Scheduler} runs tasks elsewhere.
+ * <p>Depends on {@code state} and {@code model} for results and errors. Thread-safe; no method blocks.
  */
 @NullMarked
 package io.balsa.kv.rpc;

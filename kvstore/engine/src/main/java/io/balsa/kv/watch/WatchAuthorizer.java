@@ -2,20 +2,20 @@ package io.balsa.kv.watch;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Credentials;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Identifies the user who creates a watch. Called on a gRPC thread, in the context of the call; must not block. */
+/** Identifies the user who creates a watch. Called on the transport's thread; must not block. */
 @FunctionalInterface
 public interface WatchAuthorizer {
-  WatchAuthorizer ALLOW_ALL = () -> CompletableFuture.completedFuture(Owner.MEMBER);
+  WatchAuthorizer ALLOW_ALL = credentials -> CompletableFuture.completedFuture(Owner.MEMBER);
 
   /** Completes on any thread. Fails if this member can't find out who the user is. */
-  CompletableFuture<Owner> identify();
+  CompletableFuture<Owner> identify(Credentials credentials);
 
   /** The user of a watch. */
   @FunctionalInterface
@@ -39,10 +39,6 @@ public interface WatchAuthorizer {
 
   /** Returns the cancel reason for an error, in the format that etcd's clients parse. */
   private static String cancelReason(KvError error) {
-    StringBuilder code = new StringBuilder();
-    for (String word : error.code().name().split("_", -1)) {
-      code.append(word, 0, 1).append(word.substring(1).toLowerCase(Locale.ROOT));
-    }
-    return "rpc error: code = " + code + " desc = " + error.text();
+    return "rpc error: code = " + error.code().goName() + " desc = " + error.text();
   }
 }

@@ -1,10 +1,10 @@
 package io.balsa.kv.watch;
 
+import io.balsa.kv.call.Handlers;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.history.EventSource;
-import io.grpc.ServerServiceDefinition;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The Watch service and its hub. Thread-safe. */
@@ -32,8 +32,8 @@ public final class WatchFeature implements Feature {
   }
 
   @Override
-  public List<ServerServiceDefinition> services() {
-    return List.of(service.definition());
+  public void serve(Handlers handlers) {
+    handlers.bidi(Rpc.WATCH, service::watch);
   }
 
   @Override

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.ScriptedClient;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LocalTestReplica;
 import io.balsa.kv.proto.CompactionRequest;
@@ -29,7 +32,6 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.raft.runtime.ThreadRuntime;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -215,24 +217,13 @@ final class LockQueueCallTest {
     long lease = newLease();
     LockTicket first = resultOf(call(lease)).ticket();
     slowReplica.holdProposals(true);
-    new LockService(slowQueue.kv(), hub)
-        .unlock(UnlockRequest.newBuilder().setKey(first.key()).build(), new IgnoredResponse<>());
+    new ScriptedClient(TestMember.serving(new LockService(slowQueue.kv(), hub)::serve), Rpc.UNLOCK)
+        .sendOnly(UnlockRequest.newBuilder().setKey(first.key()).build());
     await(() -> slowReplica.heldProposals() == 1);
     resultOf(queue.release(first));
     resultOf(call(lease));
     slowReplica.holdProposals(false);
     assertThat(keys()).hasSize(1);
-  }
-
-  private static final class IgnoredResponse<T> implements StreamObserver<T> {
-    @Override
-    public void onNext(T response) {}
-
-    @Override
-    public void onError(Throwable failure) {}
-
-    @Override
-    public void onCompleted() {}
   }
 
   /** Cancels a call of the slow member, and waits until the member has proposed its clean-up. */

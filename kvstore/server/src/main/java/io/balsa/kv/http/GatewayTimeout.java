@@ -1,16 +1,17 @@
 package io.balsa.kv.http;
 
-import io.grpc.CallOptions;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.rpc.CallException;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Map;
-import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads the header {@code Grpc-Timeout}, which limits the duration of a call: {@code 500m} means 500 ms. Stateless. */
 final class GatewayTimeout {
-  static final String HEADER = "grpc-timeout";
+  private static final String HEADER = "grpc-timeout";
 
   private static final Pattern FORMAT = Pattern.compile("([0-9]{1,8})([HMSmun])");
 
@@ -25,15 +26,17 @@ final class GatewayTimeout {
 
   private GatewayTimeout() {}
 
-  /** Returns the options for the call; empty if the header is invalid. */
-  static Optional<CallOptions> options(HttpHeaders headers) {
+  /** @throws CallException if the header is invalid */
+  static OptionalLong nanos(HttpHeaders headers) {
     String timeout = headers.get(HEADER);
     if (timeout == null) {
-      return Optional.of(CallOptions.DEFAULT);
+      return OptionalLong.empty();
     }
     Matcher parts = FORMAT.matcher(timeout);
     TimeUnit unit = parts.matches() ? UNITS.get(parts.group(2)) : null;
-    return Optional.ofNullable(unit)
-        .map(known -> CallOptions.DEFAULT.withDeadlineAfter(Long.parseLong(parts.group(1)), known));
+    if (unit == null) {
+      throw new CallException(Code.INVALID_ARGUMENT, "invalid grpc-timeout: " + timeout);
+    }
+    return OptionalLong.of(unit.toNanos(Long.parseLong(parts.group(1))));
   }
 }

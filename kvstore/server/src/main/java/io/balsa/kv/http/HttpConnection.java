@@ -1,7 +1,5 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.rpc.HeaderMemory;
-import io.balsa.kv.rpc.IncompleteHeaders;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -41,6 +39,9 @@ import org.slf4j.LoggerFactory;
 
 /** An HTTP/1.1 connection, which processes one request at a time. Runs on the connection's event loop. */
 public final class HttpConnection extends ChannelDuplexHandler {
+  /** The maximum size of a request's headers, as in etcd. */
+  private static final int HEADER_BYTES_MAX = 1 << 20;
+
   /*
    * The connection keeps reading while a request is being processed. Otherwise, it wouldn't notice that the client of
    * an endless stream has disconnected. If the client sends more input in the meantime, the connection queues this
@@ -97,9 +98,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     pipeline
         .addLast(incomplete)
         .addLast(new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS))
-        .addLast(
-            new HttpServerCodec(
-                new HttpDecoderConfig().setMaxHeaderSize(HeaderMemory.HTTP_HEADER_BYTES_MAX)))
+        .addLast(new HttpServerCodec(new HttpDecoderConfig().setMaxHeaderSize(HEADER_BYTES_MAX)))
         .addLast(new HttpServerKeepAliveHandler())
         .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete));
   }

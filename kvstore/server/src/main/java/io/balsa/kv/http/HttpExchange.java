@@ -1,12 +1,11 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.rpc.ClientCertificate;
 import io.balsa.kv.rpc.ClientId;
-import io.balsa.kv.rpc.IncompleteHeaders;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
@@ -35,6 +34,8 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -110,10 +111,7 @@ public final class HttpExchange {
   }
 
   ClientId client() {
-    SslHandler tls = channel.pipeline().get(SslHandler.class);
-    String name =
-        tls == null ? null : ClientCertificate.commonName(tls.engine().getSession()).orElse(null);
-    return ClientId.ofPeer(name, channel.remoteAddress());
+    return ClientId.ofPeer(ClientCertificate.commonName(channel), channel.remoteAddress());
   }
 
   boolean isEncrypted() {
@@ -195,17 +193,19 @@ public final class HttpExchange {
    * disconnected. Wait for the future before the next write, so that a slow client doesn't fill the memory.
    */
   public CompletableFuture<Void> write(ByteBuf chunk) {
+    return completionOf(channel.writeAndFlush(new DefaultHttpContent(chunk)));
+  }
+
+  static CompletableFuture<Void> completionOf(ChannelFuture write) {
     CompletableFuture<Void> accepted = new CompletableFuture<>();
-    channel
-        .writeAndFlush(new DefaultHttpContent(chunk))
-        .addListener(
-            written -> {
-              if (written.isSuccess()) {
-                accepted.complete(null);
-              } else {
-                accepted.completeExceptionally(written.cause());
-              }
-            });
+    write.addListener(
+        written -> {
+          if (written.isSuccess()) {
+            accepted.complete(null);
+          } else {
+            accepted.completeExceptionally(written.cause());
+          }
+        });
     return accepted;
   }
 
@@ -267,5 +267,10 @@ public final class HttpExchange {
 
   void onDisconnect() {
     clientDisconnected.complete(null);
+  }
+
+  /** Runs a task on the connection's event loop after a delay. */
+  Future<?> schedule(long nanos, Runnable task) {
+    return channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 }

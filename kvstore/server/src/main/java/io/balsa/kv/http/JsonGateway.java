@@ -1,112 +1,73 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.api.KvError;
-import io.balsa.kv.request.InProcessChannel;
-import io.balsa.kv.rpc.MemoryBudget;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.Status;
+import io.balsa.kv.api.ApiServices;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.CallStatus;
 import io.netty.handler.codec.http.HttpMethod;
-import java.util.List;
-import java.util.Optional;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Consumer;
 
 /**
- * Serves etcd's JSON API below {@code /v3/}, over HTTP/1.1 and WebSockets, by calling the gRPC services in-process.
- * Thread-safe.
+ * Serves etcd's JSON API below {@code /v3/}, over HTTP/1.1 and WebSockets. Thread-safe.
+ *
+ * @param threads parses and prints JSON; must discard tasks after its shutdown, instead of throwing an exception
  */
-public final class JsonGateway implements HttpHandler, AutoCloseable {
+public record JsonGateway(Dispatcher dispatcher, Executor threads, int messageBytesMax)
+    implements HttpHandler {
   private static final String OLD_API = "/v3beta/";
   private static final String API = "/v3/";
+  private static final Map<String, Route> ROUTES = routes();
 
-  private final InProcessChannel services;
-  private final Executor threads;
-  private final int messageBytesMax;
-  private final MemoryBudget responses;
+  record Route(Rpc rpc, ApiServices.Prototypes prototypes) {}
 
-  /** @param threads executor for parsing and writing JSON; the caller must close the gateway before the executor */
-  public JsonGateway(
-      List<ServerServiceDefinition> services,
-      Executor threads,
-      int messageBytesMax,
-      MemoryBudget responses) {
-    this.services = new InProcessChannel(services, List.of(new GatewayContext()), threads);
-    this.threads = threads;
-    this.messageBytesMax = messageBytesMax;
-    this.responses = responses;
+  private static Map<String, Route> routes() {
+    Map<String, Route> routes = new HashMap<>();
+    for (Rpc rpc : Rpc.values()) {
+      for (String path : rpc.jsonPaths()) {
+        routes.put(path, new Route(rpc, ApiServices.prototypes(rpc.fullName())));
+      }
+    }
+    return routes;
   }
 
   @Override
   public void handle(HttpExchange exchange) {
-    Optional<GatewayMethod> method = GatewayRoutes.find(currentPath(exchange.path()));
-    if (method.isEmpty()) {
-      reject(exchange, Status.NOT_FOUND.withDescription("Not Found"));
+    Route route = ROUTES.get(currentPath(exchange.path()));
+    if (route == null) {
+      reject(exchange, new CallStatus(Code.NOT_FOUND, "Not Found"));
     } else if (exchange.isWebSocketRequest()) {
-      start(exchange, channel -> openWebSocket(exchange, method.get(), channel));
-    } else if (!HttpMethod.POST.equals(exchange.method())) {
-      reject(exchange, Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
+      WebSocketCall.open(this, route, exchange);
+    } else if (HttpMethod.POST.equals(exchange.method())) {
+      post(route, exchange);
     } else {
-      GatewayTimeout.options(exchange.headers())
-          .ifPresentOrElse(
-              options -> start(exchange, channel -> call(exchange, method.get(), channel, options)),
-              () -> rejectTimeout(exchange));
+      reject(exchange, new CallStatus(Code.UNIMPLEMENTED, "Method Not Allowed"));
     }
   }
 
-  /** Starts a call on the gateway's threads, because opening the channel would block the event loop for too long. */
-  private void start(HttpExchange exchange, Consumer<Channel> call) {
+  private void post(Route route, HttpExchange exchange) {
     try {
-      threads.execute(() -> services.open().ifPresentOrElse(call, () -> rejectStopping(exchange)));
-    } catch (RejectedExecutionException stopping) {
-      rejectStopping(exchange);
+      OptionalLong timeout = GatewayTimeout.nanos(exchange.headers());
+      GatewayCall call = new GatewayCall(this, route, exchange);
+      call.run(() -> call.open(timeout));
+    } catch (CallException invalid) {
+      reject(exchange, invalid.status());
     }
-  }
-
-  private void openWebSocket(HttpExchange exchange, GatewayMethod method, Channel channel) {
-    exchange.openWebSocket(
-        WebSocketCall.MESSAGE_BYTES_MAX,
-        new WebSocketCall(
-            method,
-            GatewayContext.addClient(
-                exchange.client(), GatewayMetadata.ofWebSocket(exchange.headers())),
-            channel,
-            threads,
-            responses.open()));
-  }
-
-  private void call(
-      HttpExchange exchange, GatewayMethod method, Channel channel, CallOptions options) {
-    new GatewayCall(exchange, method, channel, options, messageBytesMax, responses.open())
-        .start(GatewayContext.addClient(exchange.client(), GatewayMetadata.of(exchange.headers())));
-  }
-
-  private static void rejectStopping(HttpExchange exchange) {
-    reject(exchange, Status.UNAVAILABLE.withDescription(KvError.SERVER_STOPPED.text()));
-  }
-
-  private static void rejectTimeout(HttpExchange exchange) {
-    String timeout = exchange.headers().get(GatewayTimeout.HEADER);
-    reject(exchange, Status.INVALID_ARGUMENT.withDescription("invalid grpc-timeout: " + timeout));
   }
 
   private static String currentPath(String path) {
     return path.startsWith(OLD_API) ? API + path.substring(OLD_API.length()) : path;
   }
 
-  private static void reject(HttpExchange exchange, Status status) {
+  static void reject(HttpExchange exchange, CallStatus status) {
     exchange.respond(
         new HttpReply(
             JsonResponses.httpStatus(status),
             HttpReply.JSON,
             JsonResponses.failure(status, exchange.alloc())));
-  }
-
-  /** Cancels all calls in flight. */
-  @Override
-  public void close() {
-    services.close();
   }
 }

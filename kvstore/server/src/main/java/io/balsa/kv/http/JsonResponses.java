@@ -3,7 +3,7 @@ package io.balsa.kv.http;
 import com.google.protobuf.Message;
 import com.google.protobuf.StringValue;
 import com.google.protobuf.util.JsonFormat;
-import io.grpc.Status;
+import io.balsa.kv.rpc.CallStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufOutputStream;
@@ -43,7 +43,7 @@ final class JsonResponses {
   }
 
   /** Formats the error of a call with a single response. */
-  static ByteBuf failure(Status status, ByteBufAllocator alloc) {
+  static ByteBuf failure(CallStatus status, ByteBufAllocator alloc) {
     return print(
         alloc,
         ERROR_BYTES,
@@ -55,7 +55,7 @@ final class JsonResponses {
   }
 
   /** Formats the error that ends a stream. This error is the last line of the response. */
-  static ByteBuf failureOfStream(Status status, ByteBufAllocator alloc) {
+  static ByteBuf failureOfStream(CallStatus status, ByteBufAllocator alloc) {
     return print(
         alloc,
         ERROR_BYTES,
@@ -66,20 +66,14 @@ final class JsonResponses {
         });
   }
 
-  private static void printStatus(Status status, Writer out) throws IOException {
-    out.append("\"code\":").append(Integer.toString(status.getCode().value()));
+  private static void printStatus(CallStatus status, Writer out) throws IOException {
+    out.append("\"code\":").append(Integer.toString(status.code().number()));
     out.append(",\"message\":");
-    PRINTER.appendTo(textOf(status), out);
+    PRINTER.appendTo(StringValue.of(status.text()), out);
   }
 
-  /** Returns the status text as a protobuf message that is printed as a JSON string. */
-  private static StringValue textOf(Status status) {
-    String description = status.getDescription();
-    return StringValue.of(description == null ? status.getCode().name() : description);
-  }
-
-  static HttpResponseStatus httpStatus(Status status) {
-    return switch (status.getCode()) {
+  static HttpResponseStatus httpStatus(CallStatus status) {
+    return switch (status.code()) {
       case OK -> HttpResponseStatus.OK;
       case CANCELLED -> HttpResponseStatus.valueOf(499, "Client Closed Request");
       case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> HttpResponseStatus.BAD_REQUEST;

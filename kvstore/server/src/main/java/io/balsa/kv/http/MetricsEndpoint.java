@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.metrics.MemberMetrics;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
 import io.netty.handler.codec.http.HttpHeaderNames;

@@ -1,8 +1,8 @@
 /**
- * HTTP/1.1 on the client port: health and readiness probes, the version, Prometheus metrics and etcd's JSON API.
+ * HTTP/1.1 on the client port: health and readiness probes, the version, the page of metrics and etcd's JSON API.
  *
- * <p>The JSON gateway has its own threads. It calls the gRPC services through the in-process transport, so that JSON
- * requests pass the same interceptors as gRPC calls.
+ * <p>The JSON gateway has its own threads. It passes its calls to the same dispatcher as gRPC, so that they
+ * pass the same checks.
  */
 @NullMarked
 package io.balsa.kv.http;

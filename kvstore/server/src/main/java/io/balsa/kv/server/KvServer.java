@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpHandler;
@@ -9,14 +10,15 @@ import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.request.InProcessChannel;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.grpc.ClientPort;
+import io.balsa.kv.server.grpc.GrpcServices;
+import io.balsa.kv.server.grpc.InProcessChannel;
 import io.balsa.kv.server.port.ClientLimits;
-import io.balsa.kv.server.port.ClientPort;
 import io.balsa.kv.server.port.HttpEndpoint;
 import io.balsa.kv.server.port.HttpPort;
 import io.balsa.kv.server.port.ReservedPort;
@@ -28,7 +30,6 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import io.grpc.Channel;
-import io.grpc.ServerServiceDefinition;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.net.URI;
 import java.time.Clock;
@@ -133,16 +134,14 @@ public final class KvServer implements AutoCloseable {
     this.ready = engine.ready().thenRun(this::logReady);
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
-    List<ServerServiceDefinition> services = member.services(resources);
+    Dispatcher dispatcher = member.dispatcher(resources);
     HttpEndpoint endpoint =
         new HttpEndpoint(
             context.runtime(),
             config.http(),
-            services,
+            dispatcher,
             new MemberHealth(context, engine.gate()),
-            member.metrics(),
-            context.memory().responses());
-    resources.add("the HTTP endpoint", endpoint::close);
+            member.metrics());
     ClientLimits limits = clientLimits();
     serveHttp(metrics.secured(tls), endpoint.monitoring(), limits.forMonitoring());
     serveHttp(httpSockets, endpoint.handler(), limits);
@@ -150,11 +149,11 @@ public final class KvServer implements AutoCloseable {
         ClientPort.serve(
             clientSockets,
             config.clientPort(),
-            services,
+            GrpcServices.of(dispatcher),
             httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp,
             limits);
     resources.add("the client port", port::close);
-    this.inProcess = serveInProcess(services);
+    this.inProcess = serveInProcess(dispatcher);
     // Closing the client port waits for open calls. Streams never end on their own, so they are
     // ended first.
     engine.addStreams(resources);
@@ -215,9 +214,9 @@ public final class KvServer implements AutoCloseable {
   }
 
   /** Serves clients in this JVM. Their callbacks may block, so the number of threads is unlimited. */
-  private InProcessChannel serveInProcess(List<ServerServiceDefinition> services) {
+  private InProcessChannel serveInProcess(Dispatcher dispatcher) {
     Executor callbacks = context.runtime().pool("balsa-client", Integer.MAX_VALUE);
-    InProcessChannel channel = new InProcessChannel(services, List.of(), callbacks);
+    InProcessChannel channel = new InProcessChannel(dispatcher, callbacks);
     resources.add("the in-process clients", channel::close);
     return channel;
   }

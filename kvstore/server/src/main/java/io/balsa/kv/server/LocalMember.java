@@ -1,14 +1,16 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.call.CallObserver;
+import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.engine.EngineParts;
-import io.balsa.kv.http.MemberMetrics;
-import io.balsa.kv.http.latency.SlowApplyLog;
-import io.balsa.kv.http.latency.SlowRequestLog;
-import io.balsa.kv.http.metrics.DiskMetrics;
-import io.balsa.kv.http.metrics.PeerMetrics;
 import io.balsa.kv.maintenance.FreeDiskSpace;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.metrics.DiskMetrics;
+import io.balsa.kv.metrics.MemberMetrics;
+import io.balsa.kv.metrics.PeerMetrics;
+import io.balsa.kv.metrics.SlowApplyLog;
+import io.balsa.kv.metrics.SlowRequestLog;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.Replica;
@@ -19,6 +21,8 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.server.grpc.HealthService;
+import io.balsa.kv.server.grpc.ReflectionService;
 import io.balsa.kv.server.peer.PeerConnections;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.tls.MemberTls;
@@ -35,8 +39,6 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerServiceDefinition;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -118,17 +120,14 @@ final class LocalMember {
             FreeDiskSpace.of(directory.state(), directory.log()),
             new PrefixTraffic(config.metrics().prefixes()),
             consistencyPause(),
-            new PeerMetrics(peers.transport(), self.member(), registry)::onRoundTrip);
+            new PeerMetrics(peers.transport(), self.member(), registry)::onRoundTrip,
+            List.of(new HealthService(), new ReflectionService()));
     this.engine = new Engine(config, parts, resources);
     peers.serveUnknownPeers(engine.membership().peerPort());
     this.metrics =
         new MemberMetrics(
-            engine,
-            registry,
-            config.quotaBytes(),
-            config.metrics().isExtensive(),
-            new SlowRequestLog(config.slowLimits()),
-            slowApplies);
+            engine, registry, config.quotaBytes(), config.metrics().isExtensive(), slowApplies);
+
     node.setMetrics(raftMetrics(disk));
     node.addListener(known::update);
     if (config.consistency().atStart()) {
@@ -231,13 +230,14 @@ final class LocalMember {
     return null;
   }
 
-  /** Returns the client services with their interceptors. Must be called once. */
-  List<ServerServiceDefinition> services(ResourceStack resources) {
+  /** Returns the dispatcher with the observers for metrics, logs and traces. Must be called once. */
+  Dispatcher dispatcher(ResourceStack resources) {
     Optional<CallTracer> tracing = config.tracing().map(Supplier::get);
     tracing.ifPresent(tracer -> resources.add("tracing", tracer::close));
-    List<ServerInterceptor> observers = new ArrayList<>(List.of(metrics.calls()));
-    tracing.ifPresent(tracer -> observers.add(tracer.interceptor()));
-    return engine.services(observers);
+    List<CallObserver> observers =
+        new ArrayList<>(List.of(metrics.calls(), new SlowRequestLog(config.slowLimits())));
+    tracing.ifPresent(tracer -> observers.add(tracer.observer()));
+    return engine.dispatcher(observers);
   }
 
   Engine engine() {

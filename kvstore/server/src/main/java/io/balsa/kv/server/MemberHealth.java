@@ -1,9 +1,9 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.request.MemberContext;
-import io.balsa.kv.request.ReadinessGate;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import java.util.Collection;

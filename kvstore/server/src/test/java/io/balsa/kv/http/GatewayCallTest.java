@@ -3,26 +3,20 @@ package io.balsa.kv.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.proto.LeaseGrpc;
+import io.balsa.kv.call.BidiCall;
+import io.balsa.kv.call.Call;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.StreamCall;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
-import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.grpc.Context;
-import io.grpc.Contexts;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.ServerInterceptors;
-import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -34,41 +28,29 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the gateway on one thread, with an embedded channel and scripted services. */
 final class GatewayCallTest {
-  private static final Context.Key<String> SEEN = Context.key("seen");
 
   private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final TestMember member = new TestMember(new MemoryBudget(10_000));
   private final SlowSocket socket = new SlowSocket();
   private final Snapshots snapshots = new Snapshots();
   private final Renewals renewals = new Renewals();
   private final Queue<Runnable> work = new ArrayDeque<>();
-  private final JsonGateway gateway;
 
   GatewayCallTest() {
-    Executor threads = work::add;
-    gateway =
-        new JsonGateway(
-            List.of(
-                ServerInterceptors.intercept(snapshots, new MetadataRecorder()),
-                renewals.bindService()),
-            threads,
-            1000,
-            new MemoryBudget(10_000));
+    member.handlers.stream(Rpc.SNAPSHOT, snapshots::snapshot);
+    member.handlers.unary(Rpc.STATUS, snapshots::status);
+    member.handlers.bidi(Rpc.LEASE_KEEP_ALIVE, renewals::leaseKeepAlive);
+    JsonGateway gateway = new JsonGateway(member.dispatcher, work::add, 1000);
     channel.pipeline().addFirst(socket);
     HttpConnection.addTo(
         channel.pipeline(), new HttpRoutes().api(gateway), 10_000, MemoryBudget.UNLIMITED);
-  }
-
-  @AfterEach
-  void close() {
-    gateway.close();
-    runAll();
   }
 
   @Test
@@ -96,7 +78,6 @@ final class GatewayCallTest {
     assertThat(snapshots.canceled).isTrue();
   }
 
-  /** The first call takes long to start, because it opens the gateway's channel. */
   @Test
   void clientMayDisconnectBeforeCallStarts() {
     send("/v3/maintenance/snapshot", "{}", "");
@@ -105,11 +86,9 @@ final class GatewayCallTest {
     assertThat(snapshots.canceled).isTrue();
   }
 
-  /** Opening the gateway's channel would block the event loop for too long. */
   @Test
-  void webSocketOpensOnceGatewaysThreadsHaveOpenedChannel() {
+  void webSocketOpens() {
     upgradeToWebSocket();
-    assertThat(read()).isEmpty();
     runAll();
     assertThat(read()).startsWith("HTTP/1.1 101 ");
   }
@@ -159,14 +138,17 @@ final class GatewayCallTest {
   @Test
   void authorizationBecomesTokenAndMetadataIsForwarded() {
     post("/v3/maintenance/status", "{}", "Authorization: Bearer abc.1\r\n");
-    assertThat(snapshots.seen).isEqualTo("abc.1 null");
+    assertThat(snapshots.seen).isEqualTo("abc.1");
     post(
         "/v3/maintenance/status",
         "{}",
         "Authorization: abc.2\r\nGrpc-Metadata-Hasleader: true\r\n");
-    assertThat(snapshots.seen).isEqualTo("abc.2 true");
+    assertThat(snapshots.seen).isEqualTo("abc.2");
+    member.setLeader(false);
+    assertThat(post("/v3/maintenance/status", "{}", "Grpc-Metadata-Hasleader: true\r\n"))
+        .contains("no leader");
     post("/v3/maintenance/status", "{}", "Grpc-Metadata-: x\r\nGrpc-Metadata-x-bin: /\r\n");
-    assertThat(snapshots.seen).isEqualTo("null null");
+    assertThat(snapshots.seen).isNull();
   }
 
   @Test
@@ -185,6 +167,23 @@ final class GatewayCallTest {
     assertThat(post("/v3/maintenance/status", "{}", "Grpc-Timeout: soon\r\n"))
         .startsWith("HTTP/1.1 400 ")
         .contains("{\"code\":3,\"message\":\"invalid grpc-timeout: soon\"}");
+  }
+
+  @Test
+  void timeoutCancelsCallThatWaits() {
+    CompletableFuture<Message> never = new CompletableFuture<>();
+    member.handlers.unary(Rpc.LOCK, (request, call) -> never);
+    assertThat(post("/v3/lock/lock", "{}", "Grpc-Timeout: 20S\r\n")).isEmpty();
+    channel.advanceTimeBy(20, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+    runAll();
+    assertThat(read()).startsWith("HTTP/1.1 504 ");
+    assertThat(never).isCancelled();
+  }
+
+  @Test
+  void pathMustMatchExactly() {
+    assertThat(post("/v3/kv/range/", "{}", "")).startsWith("HTTP/1.1 404 ");
   }
 
   @Test
@@ -267,95 +266,62 @@ final class GatewayCallTest {
   }
 
   /** Sends chunks as long as the call is ready. */
-  private static final class Snapshots extends MaintenanceGrpc.MaintenanceImplBase {
+  private static final class Snapshots {
     private int sent;
     private int failAfter = 10_000;
     private boolean canceled;
     private @Nullable String seen;
 
-    @Override
-    public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-      ServerCallStreamObserver<SnapshotResponse> call =
-          (ServerCallStreamObserver<SnapshotResponse>) observer;
-      call.setOnCancelHandler(() -> canceled = true);
-      call.setOnReadyHandler(() -> sendMore(call));
+    void snapshot(SnapshotRequest request, StreamCall<SnapshotResponse> call) {
+      call.onEnd(() -> canceled = true);
+      call.onReady(() -> sendMore(call));
+      sendMore(call);
     }
 
-    private void sendMore(ServerCallStreamObserver<SnapshotResponse> call) {
+    private void sendMore(StreamCall<SnapshotResponse> call) {
       while (call.isReady() && sent < failAfter) {
         sent++;
-        call.onNext(
+        call.send(
             SnapshotResponse.newBuilder().setBlob(ByteString.copyFrom(new byte[600])).build());
       }
       if (sent == failAfter) {
-        call.onError(
-            Status.UNAVAILABLE.withDescription(KvError.SERVER_STOPPED.text()).asRuntimeException());
+        call.fail(KvError.SERVER_STOPPED.exception());
       }
     }
 
-    @Override
-    public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-      seen = SEEN.get();
-      observer.onNext(StatusResponse.getDefaultInstance());
-      observer.onCompleted();
+    CompletableFuture<StatusResponse> status(StatusRequest request, Call call) {
+      seen = call.credentials().token();
+      return CompletableFuture.completedFuture(StatusResponse.getDefaultInstance());
     }
   }
 
   /** Responds immediately, or on {@link #answerAll} if {@code holdBack} is set. */
-  private static final class Renewals extends LeaseGrpc.LeaseImplBase {
+  private static final class Renewals {
     private final List<Long> received = new ArrayList<>();
     private final List<Runnable> unanswered = new ArrayList<>();
     private boolean holdBack;
 
-    @Override
-    public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
-        StreamObserver<LeaseKeepAliveResponse> observer) {
-      ServerCallStreamObserver<LeaseKeepAliveResponse> call =
-          (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer;
-      call.disableAutoRequest();
-      call.request(1);
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(LeaseKeepAliveRequest request) {
-          received.add(request.getID());
-          unanswered.add(
-              () -> {
-                call.onNext(LeaseKeepAliveResponse.getDefaultInstance());
-                call.request(1);
-              });
-          if (!holdBack) {
-            answerAll();
-          }
-        }
-
-        @Override
-        public void onError(Throwable gone) {}
-
-        @Override
-        public void onCompleted() {
-          call.onCompleted();
-        }
-      };
+    void leaseKeepAlive(BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call) {
+      call.receive(
+          request -> {
+            received.add(request.getID());
+            unanswered.add(
+                () -> {
+                  call.send(LeaseKeepAliveResponse.getDefaultInstance());
+                  call.pull(1);
+                });
+            if (!holdBack) {
+              answerAll();
+            }
+          },
+          call::complete);
+      call.pull(1);
     }
 
     void answerAll() {
       List<Runnable> answers = List.copyOf(unanswered);
       unanswered.clear();
       answers.forEach(Runnable::run);
-    }
-  }
-
-  /** Passes the received metadata to the service. */
-  private static final class MetadataRecorder implements ServerInterceptor {
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      String seen = text(headers, "token") + " " + text(headers, "hasleader");
-      return Contexts.interceptCall(Context.current().withValue(SEEN, seen), call, headers, next);
-    }
-
-    private static @Nullable String text(Metadata headers, String name) {
-      return headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
     }
   }
 }

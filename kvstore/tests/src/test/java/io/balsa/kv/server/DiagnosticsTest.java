@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.balsa.kv.http.latency.SlowLimits;
+import io.balsa.kv.metrics.SlowLimits;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.RangeRequest;

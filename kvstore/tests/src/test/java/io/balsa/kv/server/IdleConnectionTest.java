@@ -7,7 +7,7 @@ import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.server.port.PrefaceDetector;
+import io.balsa.kv.server.grpc.PrefaceDetector;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;

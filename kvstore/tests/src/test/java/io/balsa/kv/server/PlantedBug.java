@@ -73,7 +73,7 @@ enum PlantedBug implements MemberComponents {
     @Override
     List<SourcePatch> patches() {
       return List.of(
-          patch("request.ReadinessGate", Map.of("boolean isOpen;", "boolean isOpen = true;")),
+          patch("call.ReadinessGate", Map.of("boolean isOpen;", "boolean isOpen = true;")),
           new SourcePatch(
               "raft-core/core",
               "io.balsa.raft.protocol.CoreState",
@@ -85,9 +85,9 @@ enum PlantedBug implements MemberComponents {
   PERMISSION_AT_HEADERS {
     @Override
     List<SourcePatch> patches() {
-      String open = "rule.kind() == CallPermissions.Kind.OPEN";
-      String early = " || (rule.kind() != CallPermissions.Kind.PER_WATCH && !auth.get().enabled())";
-      return List.of(patch("auth.AuthInterceptor", Map.of(open, open + early)));
+      String early =
+          "this.access = dispatcher.auth().state().enabled() ? rpc.access() : Access.OPEN;";
+      return List.of(patch("call.DispatchedCall", Map.of("this.access = rpc.access();", early)));
     }
   },
 
@@ -96,7 +96,8 @@ enum PlantedBug implements MemberComponents {
     @Override
     List<SourcePatch> patches() {
       return List.of(
-          patch("auth.AuthInterceptor", Map.of("Permissions.of(later, ", "Permissions.of(now, ")));
+          patch(
+              "auth.UserAuthenticator", Map.of("Permissions.of(later, ", "Permissions.of(now, ")));
     }
   },
 

@@ -3,6 +3,8 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.MemoryPlan;
@@ -17,8 +19,9 @@ import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.server.grpc.ClientPort;
+import io.balsa.kv.server.grpc.GrpcServices;
 import io.balsa.kv.server.port.ClientLimits;
-import io.balsa.kv.server.port.ClientPort;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -81,7 +84,8 @@ final class WatchFanOutTest {
         ClientPort.serve(
             List.of(socket),
             SETTINGS,
-            List.of(service.definition()),
+            GrpcServices.of(
+                TestMember.serving(handlers -> handlers.bidi(Rpc.WATCH, service::watch))),
             new HttpRoutes(),
             ClientLimits.of(
                 MemoryPlan.DEFAULT,

@@ -1,7 +1,7 @@
 package io.balsa.kv.daemon.tracing;
 
+import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.server.config.CallTracer;
-import io.grpc.ServerInterceptor;
 import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.common.AttributesBuilder;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
@@ -23,12 +23,12 @@ public final class CallTracing implements CallTracer {
   private static final long CLOSE_SECONDS_MAX = 2;
 
   private final SdkTracerProvider spans;
-  private final ServerInterceptor interceptor;
+  private final CallObserver observer;
 
   private CallTracing(SdkTracerProvider spans) {
     this.spans = spans;
-    this.interceptor =
-        new SpanInterceptor(spans.get("io.balsa.kv"), W3CTraceContextPropagator.getInstance());
+    this.observer =
+        new SpanRecorder(spans.get("io.balsa.kv"), W3CTraceContextPropagator.getInstance());
   }
 
   public static CallTracing start(TracingSettings settings) {
@@ -48,8 +48,8 @@ public final class CallTracing implements CallTracer {
   }
 
   @Override
-  public ServerInterceptor interceptor() {
-    return interceptor;
+  public CallObserver observer() {
+    return observer;
   }
 
   @Override

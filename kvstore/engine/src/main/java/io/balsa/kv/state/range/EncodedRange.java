@@ -1,8 +1,11 @@
 package io.balsa.kv.state.range;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import io.balsa.kv.model.WireMessage;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.ResponseHeader;
+import java.io.IOException;
 import java.util.List;
 
 /**
@@ -12,7 +15,7 @@ import java.util.List;
  * @param revision the current revision of the state that was read
  * @param parts the consecutive parts of the message; they contain no header until {@link #withHeader} adds one
  */
-public record EncodedRange(long revision, List<ByteString> parts) {
+public record EncodedRange(long revision, List<ByteString> parts) implements WireMessage {
   public EncodedRange {
     parts = List.copyOf(parts);
   }
@@ -32,11 +35,20 @@ public record EncodedRange(long revision, List<ByteString> parts) {
     return new EncodedRange(revision, List.of(all));
   }
 
+  @Override
   public int size() {
     int size = 0;
     for (ByteString part : parts) {
       size = Math.addExact(size, part.size());
     }
     return size;
+  }
+
+  /** Writes the parts directly, because {@link ByteString#writeTo} would copy them first. */
+  @Override
+  public void writeTo(CodedOutputStream target) throws IOException {
+    for (ByteString part : parts) {
+      target.writeRawBytes(part);
+    }
   }
 }

@@ -24,6 +24,16 @@ public record ClientLimits(
     int callsMax,
     int cancellationsMax,
     Duration progressInterval) {
+  /**
+   * The amount of data that a client may send for a call before the member has processed it. Each large request that
+   * waits for memory already occupies up to this amount.
+   */
+  public static final int FLOW_CONTROL_WINDOW_BYTES = 128 << 10;
+
+  /** Half the number of processors, up to 32. Handlers are so short that more threads only add context switches. */
+  public static final int WORKERS =
+      Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+
   /** The approximate heap size of an open connection. */
   private static final int CONNECTION_BYTES = 8 << 10;
 
@@ -46,7 +56,7 @@ public record ClientLimits(
       ClientMemory memory,
       Scheduler scheduler,
       int messageBytesMax) {
-    int sockets = descriptors - ClientPort.WORKERS * EVENT_LOOP_DESCRIPTORS;
+    int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
     int connections = (int) Math.min(plan.bytes(Part.CONNECTIONS) / CONNECTION_BYTES, sockets);
     int monitoring = connections / MONITORING_FRACTION;
     return new ClientLimits(
@@ -74,9 +84,8 @@ public record ClientLimits(
   }
 
   /** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */
-  int waitingRequestsMax() {
+  public int waitingRequestsMax() {
     return (int)
-        Math.min(
-            memory.requests().bytesMax() / ClientPort.FLOW_CONTROL_WINDOW_BYTES, Integer.MAX_VALUE);
+        Math.min(memory.requests().bytesMax() / FLOW_CONTROL_WINDOW_BYTES, Integer.MAX_VALUE);
   }
 }

@@ -18,7 +18,7 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   private final ClientRejections rejections;
   private final AtomicInteger open = new AtomicInteger();
 
-  ConnectionLimit(int connectionsMax, ClientRejections rejections) {
+  public ConnectionLimit(int connectionsMax, ClientRejections rejections) {
     this.connectionsMax = connectionsMax;
     this.rejections = rejections;
   }

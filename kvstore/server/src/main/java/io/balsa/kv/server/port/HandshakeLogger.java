@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * endlessly. Add this handler after the TLS handler. It removes itself when it receives decrypted data. Thread-safe.
  */
 @Sharable
-final class HandshakeLogger extends ChannelInboundHandlerAdapter {
+public final class HandshakeLogger extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HandshakeLogger.class);
 
   private final LogLimiter limiter = new LogLimiter();

@@ -1,29 +1,27 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.http.BrowserRequestFilter;
 import io.balsa.kv.http.HealthEndpoint;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.http.HttpHandler;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.JsonGateway;
-import io.balsa.kv.http.MemberMetrics;
 import io.balsa.kv.http.MetricsEndpoint;
 import io.balsa.kv.http.ProbeEndpoints;
 import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.http.console.ConsolePages;
 import io.balsa.kv.http.debug.DebugPages;
-import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.metrics.MemberMetrics;
 import io.balsa.raft.spi.RaftRuntime;
-import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
 /** The HTTP/1.1 endpoints of a member. Opened and closed by the thread that runs the server. */
-public final class HttpEndpoint implements AutoCloseable {
+public final class HttpEndpoint {
   private static final int THREADS = 2;
 
-  private final JsonGateway gateway;
   private final HttpHandler handler;
   private final HttpHandler monitoring;
 
@@ -53,12 +51,11 @@ public final class HttpEndpoint implements AutoCloseable {
   public HttpEndpoint(
       RaftRuntime runtime,
       Settings settings,
-      List<ServerServiceDefinition> services,
+      Dispatcher dispatcher,
       HealthSource member,
-      MemberMetrics metrics,
-      MemoryBudget responses) {
+      MemberMetrics metrics) {
     Executor threads = runtime.pool("kv-http", THREADS);
-    this.gateway = new JsonGateway(services, threads, settings.messageBytesMax(), responses);
+    JsonGateway gateway = new JsonGateway(dispatcher, threads, settings.messageBytesMax());
     HttpHandler metricsPage = new MetricsEndpoint(metrics, threads);
     HttpRoutes routes = new HttpRoutes().get("/version", new VersionEndpoint());
     if (settings.gateway()) {
@@ -92,10 +89,5 @@ public final class HttpEndpoint implements AutoCloseable {
   /** Handles requests for metrics and health checks and, if configured, for the console. */
   public HttpHandler monitoring() {
     return monitoring;
-  }
-
-  @Override
-  public void close() {
-    gateway.close();
   }
 }

@@ -22,7 +22,7 @@ public record ListenerTls(Supplier<SslContext> context, boolean isOptional) {
   }
 
   /** Returns the handlers that decrypt an accepted connection, in the order of the pipeline; empty without TLS. */
-  static List<ChannelHandler> decryption(Channel connection, HandshakeLogger handshakes) {
+  public static List<ChannelHandler> decryption(Channel connection, HandshakeLogger handshakes) {
     @Nullable ListenerTls tls = connection.parent().attr(KEY).get();
     if (tls == null) {
       return List.of();

@@ -69,7 +69,7 @@ public final class ReservedPort implements AutoCloseable {
   }
 
   /** Returns the I/O handlers for event loops that serve these sockets: epoll if it is available, otherwise NIO. */
-  static IoHandlerFactory ioHandlers() {
+  public static IoHandlerFactory ioHandlers() {
     return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
   }
 
@@ -117,7 +117,7 @@ public final class ReservedPort implements AutoCloseable {
   }
 
   /** Converts the socket to a Netty channel, which then owns it. Call it once. */
-  ServerChannel toNettyChannel(ConnectionLimit connections) {
+  public ServerChannel toNettyChannel(ConnectionLimit connections) {
     ownedByNetty = true;
     ServerChannel nettyChannel = channel.get();
     if (tls != null) {

@@ -1,4 +1,4 @@
-/** The client port, which serves gRPC and HTTP/1.1 on the same sockets. */
+/** The listening sockets for clients, their TLS and limits, and the ports that serve only HTTP/1.1. */
 @NullMarked
 package io.balsa.kv.server.port;
 

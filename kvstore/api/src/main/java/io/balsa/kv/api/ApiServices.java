@@ -1,0 +1,59 @@
+package io.balsa.kv.api;
+
+import com.google.protobuf.Message;
+import io.balsa.kv.proto.AuthGrpc;
+import io.balsa.kv.proto.ClusterGrpc;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.LeaseGrpc;
+import io.balsa.kv.proto.MaintenanceGrpc;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.admin.AdminGrpc;
+import io.balsa.kv.proto.election.ElectionGrpc;
+import io.balsa.kv.proto.lock.LockGrpc;
+import io.balsa.kv.proto.standby.StandbyGrpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.grpc.ServiceDescriptor;
+import java.util.List;
+import java.util.Objects;
+
+/** The services that the {@code .proto} files declare, and the types of their messages. Stateless. */
+public final class ApiServices {
+  public static final List<ServiceDescriptor> ALL =
+      List.of(
+          KVGrpc.getServiceDescriptor(),
+          WatchGrpc.getServiceDescriptor(),
+          LeaseGrpc.getServiceDescriptor(),
+          ClusterGrpc.getServiceDescriptor(),
+          MaintenanceGrpc.getServiceDescriptor(),
+          AuthGrpc.getServiceDescriptor(),
+          LockGrpc.getServiceDescriptor(),
+          ElectionGrpc.getServiceDescriptor(),
+          AdminGrpc.getServiceDescriptor(),
+          StandbyGrpc.getServiceDescriptor());
+
+  private ApiServices() {}
+
+  /** The empty request and response of a method. */
+  public record Prototypes(Message request, Message response) {}
+
+  /**
+   * @param fullName such as {@code etcdserverpb.KV/Range}
+   * @throws java.util.NoSuchElementException if there is no such method
+   */
+  public static Prototypes prototypes(String fullName) {
+    MethodDescriptor<?, ?> method =
+        ALL.stream()
+            .flatMap(service -> service.getMethods().stream())
+            .filter(declared -> declared.getFullMethodName().equals(fullName))
+            .findFirst()
+            .orElseThrow();
+    return new Prototypes(
+        prototype(method.getRequestMarshaller()), prototype(method.getResponseMarshaller()));
+  }
+
+  private static Message prototype(MethodDescriptor.Marshaller<?> messages) {
+    return (Message)
+        Objects.requireNonNull(((PrototypeMarshaller<?>) messages).getMessagePrototype());
+  }
+}

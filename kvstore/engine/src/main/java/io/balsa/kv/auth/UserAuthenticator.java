@@ -1,0 +1,74 @@
+package io.balsa.kv.auth;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.call.Authenticator;
+import io.balsa.kv.call.Credentials;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
+import io.balsa.kv.watch.WatchAuthorizer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Identifies the users of calls and watches by their tokens or certificates. Thread-safe; doesn't block.
+ *
+ * @param certificateUsers whether the common name in a client's certificate is a user name
+ */
+public record UserAuthenticator(
+    Supplier<AuthState> auth, Tokens tokens, RequestRouter router, boolean certificateUsers)
+    implements Authenticator, WatchAuthorizer {
+  private static final Owner ANONYMOUS = state -> Permissions.of(state, null);
+
+  @Override
+  public AuthState state() {
+    return auth.get();
+  }
+
+  @Override
+  public Optional<CompletableFuture<Void>> catchUp(Credentials credentials) {
+    String token = credentials.token();
+    return token != null && tokens.mayBeUnapplied(token, state())
+        ? Optional.of(router.readBarrier())
+        : Optional.empty();
+  }
+
+  @Override
+  public Caller resolve(Credentials credentials, AuthState now) {
+    String token = credentials.token();
+    if (token != null) {
+      return tokens.resolve(token, now);
+    }
+    String commonName = certificateUsers ? credentials.certificateUser() : null;
+    if (commonName == null) {
+      throw KvError.USER_EMPTY.exception();
+    }
+    return Caller.newBuilder().setUser(commonName).setAuthRevision(now.revision()).build();
+  }
+
+  /**
+   * While authentication is enabled, first waits for a read barrier, because this member's users and roles may be
+   * outdated. The token is verified only once: as in etcd, a watch continues when its token expires.
+   */
+  @Override
+  public CompletableFuture<Owner> identify(Credentials credentials) {
+    return state().enabled()
+        ? router.readBarrier().thenApply(passed -> owner(credentials))
+        : CompletableFuture.completedFuture(ANONYMOUS);
+  }
+
+  private Owner owner(Credentials credentials) {
+    AuthState now = state();
+    try {
+      Caller caller = now.enabled() ? resolve(credentials, now) : null;
+      return later -> Permissions.of(later, caller);
+    } catch (KvException refusal) {
+      return later -> {
+        throw refusal;
+      };
+    }
+  }
+}

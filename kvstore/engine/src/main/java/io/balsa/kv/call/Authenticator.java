@@ -1,0 +1,18 @@
+package io.balsa.kv.call;
+
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.state.auth.AuthState;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Identifies the users of calls. Thread-safe; no method blocks. */
+public interface Authenticator {
+  /** Returns this member's current users and roles. */
+  AuthState state();
+
+  /** Returns a read barrier to wait for, if this member may not have applied the entry that issued the token. */
+  Optional<CompletableFuture<Void>> catchUp(Credentials credentials);
+
+  /** @throws io.balsa.kv.api.KvException if the client isn't authenticated in this state */
+  Caller resolve(Credentials credentials, AuthState state);
+}

@@ -1,0 +1,16 @@
+package io.balsa.kv.call;
+
+import java.util.function.Consumer;
+
+/** A call with streams of requests and responses. */
+public interface BidiCall<Q, R> extends StreamCall<R> {
+  /**
+   * Sets the receivers of the client's stream, which run one at a time. Must be called before {@link #pull}.
+   *
+   * @param halfClose runs after the last request
+   */
+  void receive(Consumer<Q> requests, Runnable halfClose);
+
+  /** Accepts this number of further requests. */
+  void pull(int requests);
+}

@@ -1,0 +1,53 @@
+package io.balsa.kv.call;
+
+import com.google.protobuf.Message;
+import io.balsa.kv.rpc.CallStatus;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries the messages of one call, for example over gRPC or as JSON. Methods are called on any thread and must not block.
+ * Calls that send or close never overlap, and none follows {@link #close}.
+ */
+public interface CallTransport {
+  /** A header that etcd's Go client sends with every call. */
+  String CLIENT_VERSION = "client-api-version";
+
+  Connection connection();
+
+  /** Returns the last value of the header with this lower-case name; null if there is none. */
+  @Nullable String header(String name);
+
+  /** Returns the total length of the headers' names and values. */
+  long headerBytes();
+
+  /** Asks for further requests, which must not be delivered before {@link Dispatcher#start} has returned. */
+  void pull(int requests);
+
+  /** If this returns false, {@link Listener#onReady} must follow when the client has read enough. */
+  boolean isReady();
+
+  /** @param response a Protobuf message, or a {@link io.balsa.kv.model.WireMessage} */
+  void send(Object response);
+
+  void close(CallStatus status);
+
+  /** Receives the events of a call from its transport, one at a time. */
+  interface Listener {
+    /** Delivers a request that was {@linkplain #pull pulled}. */
+    void onRequest(Message request);
+
+    /** Reports that all requests were delivered. */
+    void onHalfClose();
+
+    void onReady();
+
+    /** Reports the size of the response after the transport has converted it and dropped the other copies. */
+    void onConverted(long bytes);
+
+    /**
+     * Releases the call's memory. Must be called when the status was sent, the client has cancelled the call, or its
+     * deadline has passed. Idempotent.
+     */
+    void onEnd();
+  }
+}

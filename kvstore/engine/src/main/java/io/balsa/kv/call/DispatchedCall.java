@@ -1,0 +1,323 @@
+package io.balsa.kv.call;
+
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.model.WireMessage;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.ResponseMemory;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a call between its transport and its handler. Passes each message through the checks of the
+ * {@link Dispatcher}. No request is pulled before the call is admitted, so a call that waits needs no queue. Thread-safe.
+ */
+final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.Listener {
+  private static final Runnable NOTHING = () -> {};
+  private static final CallStatus CANCELLED = CallStatus.of(KvError.REQUEST_CANCELED);
+
+  private final Dispatcher dispatcher;
+  private final Rpc rpc;
+  private final Access access;
+  private final CallTransport transport;
+  private final Credentials credentials;
+  private final ResponseMemory memory;
+  private final CallObserver.Events[] observers;
+  private final long startNanos;
+
+  /** The single request. Only kept while a further check needs it, because it may be large. */
+  private volatile @Nullable Message request;
+
+  private volatile @Nullable Caller caller;
+  private volatile @Nullable Consumer<Message> receiver;
+  private volatile @Nullable Runnable readyAction;
+
+  /** Written while holding the lock, which also serializes the responses. */
+  private volatile boolean isClosed;
+
+  // Guarded by this. Null once the event has happened.
+  private @Nullable Runnable halfCloseAction = NOTHING;
+  private @Nullable List<Runnable> endActions = new ArrayList<>(1);
+
+  DispatchedCall(Dispatcher dispatcher, Rpc rpc, CallTransport transport) {
+    this.dispatcher = dispatcher;
+    this.rpc = rpc;
+    this.access = rpc.access();
+    this.transport = transport;
+    this.credentials = Credentials.of(transport);
+    this.memory =
+        new ResponseMemory(
+            dispatcher.memory().responses(), transport.connection().responseCopies());
+    this.startNanos = dispatcher.runtime().nanoTime();
+    this.observers = new CallObserver.Events[dispatcher.observers().size()];
+    for (int i = 0; i < observers.length; i++) {
+      observers[i] = dispatcher.observers().get(i).onStart(rpc, transport);
+    }
+  }
+
+  Rpc rpc() {
+    return rpc;
+  }
+
+  Access access() {
+    return access;
+  }
+
+  void setCaller(@Nullable Caller user) {
+    caller = user;
+  }
+
+  /** Runs a step when a future has completed. Fails the call if either fails. */
+  void after(CompletableFuture<?> future, Runnable step) {
+    var unused =
+        future.whenComplete(
+            (result, failure) -> {
+              if (failure == null) {
+                run(step);
+              } else {
+                fail(failure);
+              }
+            });
+  }
+
+  private void run(Runnable step) {
+    try {
+      if (!isClosed) {
+        step.run();
+      }
+    } catch (RuntimeException | Error e) {
+      fail(e); // Without a status, the client would wait forever.
+    }
+  }
+
+  /** Begins to accept requests. */
+  void open() {
+    if (rpc.has(Rpc.Trait.BIDI)) {
+      dispatcher.handlers().run(Empty.getDefaultInstance(), this);
+    } else {
+      transport.pull(2); // The second one detects a faulty client.
+    }
+  }
+
+  @Override
+  public void onRequest(Message message) {
+    for (CallObserver.Events observer : observers) {
+      observer.onRequest(message);
+    }
+    run(() -> accept(message));
+  }
+
+  private void accept(Message message) {
+    dispatcher.checkRequest(this, message);
+    Consumer<Message> stream = receiver;
+    if (stream != null) {
+      stream.accept(message);
+    } else if (request == null) {
+      request = message;
+    } else {
+      throw new CallException(Code.INTERNAL, "Too many requests");
+    }
+  }
+
+  @Override
+  public void onHalfClose() {
+    run(rpc.has(Rpc.Trait.BIDI) ? takeHalfCloseAction() : this::handleSingleRequest);
+  }
+
+  private synchronized Runnable takeHalfCloseAction() {
+    Runnable action = Objects.requireNonNull(halfCloseAction, "the call was half-closed twice");
+    halfCloseAction = null;
+    return action;
+  }
+
+  private void handleSingleRequest() {
+    Message single = request;
+    if (single == null) {
+      throw new CallException(Code.INTERNAL, "Half-closed without a request");
+    }
+    dispatcher.authorize(this, single); // The client can delay the half-close at will.
+    if (access.kind() != Access.Kind.READ) {
+      request = null;
+    }
+    dispatcher.handlers().run(single, this);
+  }
+
+  @Override
+  public void receive(Consumer<Message> requests, Runnable halfClose) {
+    receiver = requests;
+    synchronized (this) {
+      if (halfCloseAction != null) {
+        halfCloseAction = halfClose;
+        return;
+      }
+    }
+    halfClose.run();
+  }
+
+  @Override
+  public void pull(int requests) {
+    transport.pull(requests);
+  }
+
+  /** Answers a unary call. */
+  void reply(CompletableFuture<?> response) {
+    if (!response.isDone()) {
+      onEnd(() -> response.cancel(false));
+    }
+    after(
+        response,
+        () -> {
+          send(response.join());
+          complete();
+        });
+  }
+
+  @Override
+  public void send(Object response) {
+    if (access.kind() == Access.Kind.READ) {
+      run(() -> dispatcher.checkResponse(this, Objects.requireNonNull(request)));
+    }
+    synchronized (this) {
+      if (!isClosed) {
+        observe(response);
+        transport.send(response);
+      }
+    }
+  }
+
+  private void observe(Object response) {
+    int bytes =
+        response instanceof WireMessage wire
+            ? wire.size()
+            : ((Message) response).getSerializedSize();
+    for (CallObserver.Events observer : observers) {
+      observer.onResponse(bytes);
+    }
+  }
+
+  @Override
+  public void complete() {
+    if (markClosed()) {
+      close(CallStatus.OK);
+    }
+  }
+
+  @Override
+  public void fail(Throwable failure) {
+    if (markClosed()) {
+      close(CallStatus.of(failure));
+    }
+  }
+
+  /** Returns true only once. The caller continues without the lock, because closing a transport runs callbacks. */
+  private synchronized boolean markClosed() {
+    boolean wasOpen = !isClosed;
+    isClosed = true;
+    return wasOpen;
+  }
+
+  private void close(CallStatus status) {
+    report(status);
+    transport.close(status);
+  }
+
+  private void report(CallStatus status) {
+    long nanos = dispatcher.runtime().nanoTime() - startNanos;
+    for (CallObserver.Events observer : observers) {
+      observer.onClose(status, nanos);
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !isClosed && transport.isReady();
+  }
+
+  @Override
+  public void onReady(Runnable action) {
+    readyAction = action;
+  }
+
+  @Override
+  public void onReady() {
+    Runnable action = readyAction;
+    if (action != null) {
+      run(action);
+    }
+  }
+
+  @Override
+  public void onConverted(long bytes) {
+    memory.reservation().set(bytes);
+  }
+
+  @Override
+  public void onEnd(Runnable action) {
+    synchronized (this) {
+      if (endActions != null) {
+        endActions.add(action);
+        return;
+      }
+    }
+    action.run();
+  }
+
+  @Override
+  public void onEnd() {
+    if (markClosed()) {
+      report(CANCELLED);
+    }
+    List<Runnable> actions;
+    synchronized (this) {
+      actions = endActions;
+      endActions = null;
+    }
+    request = null; // The transport may keep this object even longer.
+    memory.release();
+    if (actions != null) {
+      actions.forEach(Runnable::run);
+    }
+  }
+
+  @Override
+  public @Nullable Caller caller() {
+    return caller;
+  }
+
+  @Override
+  public Credentials credentials() {
+    return credentials;
+  }
+
+  @Override
+  public ClientId client() {
+    ClientId peer = transport.connection().peer();
+    Caller user = caller;
+    return user == null ? peer : new ClientId(user.getUser(), peer.host());
+  }
+
+  @Override
+  public @Nullable Executor loop() {
+    return transport.connection().loop();
+  }
+
+  @Override
+  public ResponseMemory memory() {
+    return memory;
+  }
+
+  @Override
+  public boolean isClosed() {
+    return isClosed;
+  }
+}

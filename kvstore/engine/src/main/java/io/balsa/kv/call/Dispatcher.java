@@ -1,0 +1,134 @@
+package io.balsa.kv.call;
+
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * The entrance for the calls of all transports, with all their checks. The first failed check closes the call. Thread-safe;
+ * no method blocks.
+ *
+ * <pre>
+ *   headers         memory for headers, readiness (may wait), leader, learner, token applied (may wait)
+ *   each request    learner, user and permission, rate limit
+ *   half-close      user and permission again, before the handler receives a single request
+ *   each response   permission, for reads
+ * </pre>
+ *
+ * <p>No permission is decided at the headers, because a client can keep a call open for any time (decision 35).
+ *
+ * @param rateLimit counts a call of a client, and throws if the client exceeds its limit
+ */
+public record Dispatcher(
+    Handlers handlers,
+    ReadinessGate readiness,
+    LeaderRequirement leader,
+    BooleanSupplier isLearner,
+    Authenticator auth,
+    Consumer<ClientId> rateLimit,
+    ClientMemory memory,
+    List<CallObserver> observers,
+    RaftRuntime runtime) {
+  /** Smaller headers reserve no memory, because they need no more than the call itself. */
+  private static final int UNCOUNTED_HEADER_BYTES = 16 << 10;
+
+  /** Starts a call whose headers have arrived. The transport must report its events to the result. */
+  public CallTransport.Listener start(Rpc rpc, CallTransport transport) {
+    DispatchedCall call = new DispatchedCall(this, rpc, transport);
+    try {
+      reserveHeaders(call, transport.headerBytes());
+      if (readiness.isOpen() || rpc.has(Rpc.Trait.STATELESS)) {
+        admit(call, transport);
+      } else {
+        call.after(readiness.hold(rpc, transport), () -> admit(call, transport));
+      }
+    } catch (RuntimeException refusal) {
+      call.fail(refusal);
+    }
+    return call;
+  }
+
+  /** Headers stay in memory until the call ends. */
+  private void reserveHeaders(DispatchedCall call, long bytes) {
+    if (bytes > UNCOUNTED_HEADER_BYTES) {
+      MemoryBudget.Reservation headers = memory.requests().open();
+      call.onEnd(headers::close);
+      if (!headers.tryExtend(bytes)) {
+        throw new CallException(
+            Code.RESOURCE_EXHAUSTED,
+            "etcdserver: this member has no memory for %d bytes of headers".formatted(bytes));
+      }
+    }
+  }
+
+  private void admit(DispatchedCall call, CallTransport transport) {
+    Rpc rpc = call.rpc();
+    if ("true".equals(transport.header("hasleader"))) {
+      leader.require(rpc, call);
+    }
+    if (!rpc.has(Rpc.Trait.LEARNER) && !rpc.has(Rpc.Trait.STALE)) {
+      requireVoter();
+    }
+    Optional<CompletableFuture<Void>> barrier =
+        rpc.access().kind() == Access.Kind.OPEN
+            ? Optional.empty()
+            : auth.catchUp(call.credentials());
+    if (barrier.isPresent()) {
+      call.after(barrier.get(), call::open);
+    } else {
+      call.open();
+    }
+  }
+
+  private void requireVoter() {
+    if (isLearner.getAsBoolean()) {
+      throw KvError.NOT_SUPPORTED_FOR_LEARNER.exception();
+    }
+  }
+
+  void checkRequest(DispatchedCall call, Message request) {
+    if (call.rpc().has(Rpc.Trait.STALE) && !((RangeRequest) request).getSerializable()) {
+      requireVoter();
+    }
+    authorize(call, request);
+    if (call.rpc().has(Rpc.Trait.LIMITED)) {
+      rateLimit.accept(call.client());
+    }
+  }
+
+  /** Identifies the caller by the current users and roles, and throws unless this user may send the request. */
+  void authorize(DispatchedCall call, Message request) {
+    Access access = call.access();
+    Caller caller = null;
+    if (access.needsUser(request, call.credentials())) {
+      AuthState now = auth.state();
+      if (now.enabled()) {
+        caller = auth.resolve(call.credentials(), now);
+        access.check().accept(Permissions.of(now, caller), request);
+      }
+    }
+    call.setCaller(caller);
+  }
+
+  /**
+   * Checks a response after it was read, and therefore against a state that is at least as new as its data. Uses the
+   * caller of the request, so that a response doesn't depend on the lifetime of a token.
+   */
+  void checkResponse(DispatchedCall call, Message request) {
+    call.access().check().accept(Permissions.of(auth.state(), call.caller()), request);
+  }
+}

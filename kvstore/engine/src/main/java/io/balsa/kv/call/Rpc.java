@@ -1,0 +1,187 @@
+package io.balsa.kv.call;
+
+import static io.balsa.kv.call.Access.DEFERRED;
+import static io.balsa.kv.call.Access.OPEN;
+import static io.balsa.kv.call.Access.ROOT;
+import static io.balsa.kv.call.Access.ROOT_READ;
+import static io.balsa.kv.call.Access.USER_READ;
+import static io.balsa.kv.call.Rpc.Trait.BIDI;
+import static io.balsa.kv.call.Rpc.Trait.DIAGNOSTIC;
+import static io.balsa.kv.call.Rpc.Trait.KV_ALIAS;
+import static io.balsa.kv.call.Rpc.Trait.LEARNER;
+import static io.balsa.kv.call.Rpc.Trait.LIMITED;
+import static io.balsa.kv.call.Rpc.Trait.READ;
+import static io.balsa.kv.call.Rpc.Trait.RENEWAL;
+import static io.balsa.kv.call.Rpc.Trait.STALE;
+import static io.balsa.kv.call.Rpc.Trait.STATELESS;
+import static io.balsa.kv.call.Rpc.Trait.STREAM;
+import static io.balsa.kv.call.Rpc.Trait.WRITE;
+
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The table of all RPCs. A row has the gRPC method, the required permission, the path of the JSON API below {@code /v3/}
+ * (empty if there is none), and traits. A method without a row can't be called.
+ *
+ * <p>To add an RPC, declare it in its {@code .proto} file, add a row, and add its handler to the {@link Handlers}.
+ */
+@SuppressWarnings("ImmutableEnumChecker") // The permission and the set of traits never change.
+public enum Rpc {
+  RANGE("etcdserverpb.KV/Range", DEFERRED, "kv/range", LIMITED, READ, STALE, DIAGNOSTIC),
+  RANGE_STREAM("etcdserverpb.KV/RangeStream", Access.RANGE_READ, "", STREAM, LIMITED, READ),
+  PUT("etcdserverpb.KV/Put", DEFERRED, "kv/put", LIMITED, WRITE),
+  DELETE_RANGE("etcdserverpb.KV/DeleteRange", DEFERRED, "kv/deleterange", LIMITED, WRITE),
+  TXN("etcdserverpb.KV/Txn", Access.DEFERRED_TXN, "kv/txn", LIMITED, WRITE),
+  COMPACT("etcdserverpb.KV/Compact", DEFERRED, "kv/compaction"),
+
+  WATCH("etcdserverpb.Watch/Watch", Access.PER_WATCH, "watch", BIDI),
+
+  LEASE_GRANT("etcdserverpb.Lease/LeaseGrant", DEFERRED, "lease/grant", LIMITED),
+  LEASE_REVOKE("etcdserverpb.Lease/LeaseRevoke", DEFERRED, "lease/revoke", KV_ALIAS),
+  LEASE_KEEP_ALIVE("etcdserverpb.Lease/LeaseKeepAlive", DEFERRED, "lease/keepalive", BIDI, RENEWAL),
+  LEASE_TIME_TO_LIVE("etcdserverpb.Lease/LeaseTimeToLive", USER_READ, "lease/timetolive", KV_ALIAS),
+  LEASE_LEASES("etcdserverpb.Lease/LeaseLeases", USER_READ, "lease/leases", KV_ALIAS),
+
+  MEMBER_ADD("etcdserverpb.Cluster/MemberAdd", ROOT, "cluster/member/add"),
+  MEMBER_REMOVE("etcdserverpb.Cluster/MemberRemove", ROOT, "cluster/member/remove"),
+  MEMBER_UPDATE("etcdserverpb.Cluster/MemberUpdate", ROOT, "cluster/member/update"),
+  MEMBER_LIST("etcdserverpb.Cluster/MemberList", USER_READ, "cluster/member/list"),
+  MEMBER_PROMOTE("etcdserverpb.Cluster/MemberPromote", ROOT, "cluster/member/promote"),
+
+  ALARM("etcdserverpb.Maintenance/Alarm", Access.ALARMS, "maintenance/alarm"),
+  STATUS("etcdserverpb.Maintenance/Status", USER_READ, "maintenance/status", LEARNER, DIAGNOSTIC),
+  DEFRAGMENT("etcdserverpb.Maintenance/Defragment", ROOT, "maintenance/defragment"),
+  HASH("etcdserverpb.Maintenance/Hash", ROOT_READ, "maintenance/hash"),
+  HASH_KV("etcdserverpb.Maintenance/HashKV", ROOT_READ, "maintenance/hashkv"),
+  SNAPSHOT("etcdserverpb.Maintenance/Snapshot", ROOT_READ, "maintenance/snapshot", STREAM, LEARNER),
+  MOVE_LEADER("etcdserverpb.Maintenance/MoveLeader", ROOT, "maintenance/transfer-leadership"),
+  DOWNGRADE("etcdserverpb.Maintenance/Downgrade", ROOT, "maintenance/downgrade"),
+
+  AUTHENTICATE("etcdserverpb.Auth/Authenticate", OPEN, "auth/authenticate"),
+  AUTH_STATUS("etcdserverpb.Auth/AuthStatus", Access.OPTIONAL, "auth/status"),
+  AUTH_ENABLE("etcdserverpb.Auth/AuthEnable", DEFERRED, "auth/enable"),
+  AUTH_DISABLE("etcdserverpb.Auth/AuthDisable", DEFERRED, "auth/disable"),
+  USER_ADD("etcdserverpb.Auth/UserAdd", DEFERRED, "auth/user/add"),
+  USER_GET("etcdserverpb.Auth/UserGet", DEFERRED, "auth/user/get"),
+  USER_LIST("etcdserverpb.Auth/UserList", DEFERRED, "auth/user/list"),
+  USER_DELETE("etcdserverpb.Auth/UserDelete", DEFERRED, "auth/user/delete"),
+  USER_CHANGE_PASSWORD("etcdserverpb.Auth/UserChangePassword", DEFERRED, "auth/user/changepw"),
+  USER_GRANT_ROLE("etcdserverpb.Auth/UserGrantRole", DEFERRED, "auth/user/grant"),
+  USER_REVOKE_ROLE("etcdserverpb.Auth/UserRevokeRole", DEFERRED, "auth/user/revoke"),
+  ROLE_ADD("etcdserverpb.Auth/RoleAdd", DEFERRED, "auth/role/add"),
+  ROLE_GET("etcdserverpb.Auth/RoleGet", DEFERRED, "auth/role/get"),
+  ROLE_LIST("etcdserverpb.Auth/RoleList", DEFERRED, "auth/role/list"),
+  ROLE_DELETE("etcdserverpb.Auth/RoleDelete", DEFERRED, "auth/role/delete"),
+  ROLE_GRANT_PERMISSION("etcdserverpb.Auth/RoleGrantPermission", DEFERRED, "auth/role/grant"),
+  ROLE_REVOKE_PERMISSION("etcdserverpb.Auth/RoleRevokePermission", DEFERRED, "auth/role/revoke"),
+
+  LOCK("v3lockpb.Lock/Lock", Access.LOCK_QUEUE, "lock/lock", LIMITED),
+  UNLOCK("v3lockpb.Lock/Unlock", Access.LOCK_KEY, "lock/unlock"),
+
+  CAMPAIGN("v3electionpb.Election/Campaign", Access.ELECTION_QUEUE, "election/campaign", LIMITED),
+  PROCLAIM("v3electionpb.Election/Proclaim", Access.PROCLAIMED_KEY, "election/proclaim", LIMITED),
+  LEADER("v3electionpb.Election/Leader", Access.ELECTION_READ, "election/leader", LIMITED),
+  OBSERVE("v3electionpb.Election/Observe", Access.ELECTION_READ, "election/observe", STREAM),
+  RESIGN("v3electionpb.Election/Resign", Access.RESIGNED_KEY, "election/resign"),
+
+  CLUSTER_STATUS("balsa.kv.Admin/ClusterStatus", USER_READ, "balsa/status", LEARNER),
+  ADMIN_MOVE_LEADER("balsa.kv.Admin/MoveLeader", ROOT, "balsa/move-leader"),
+  LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LEARNER),
+  KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LEARNER),
+
+  FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
+
+  HEALTH_CHECK("grpc.health.v1.Health/Check", OPEN, "", LEARNER, STATELESS),
+  HEALTH_WATCH("grpc.health.v1.Health/Watch", OPEN, "", STREAM, LEARNER, STATELESS),
+
+  REFLECTION(
+      "grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+      OPEN,
+      "",
+      BIDI,
+      LEARNER,
+      STATELESS),
+
+  OLD_REFLECTION(
+      "grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+      OPEN,
+      "",
+      BIDI,
+      LEARNER,
+      STATELESS);
+
+  /** A difference from the default: a unary call without a rate limit, which only a voter that is ready serves. */
+  public enum Trait {
+    /** Has a stream of responses. */
+    STREAM,
+    /** Has streams of requests and responses. */
+    BIDI,
+    /**
+     * Counts towards the client's rate limit. A client over its limit must still be able to renew and release its leases
+     * and locks, and an operator must be able to maintain the cluster. Watches are limited by their memory.
+     */
+    LIMITED,
+    /** Is timed as a read in the member's status. */
+    READ,
+    /** Is timed as a write in the member's status. */
+    WRITE,
+    /** Is also served by a learner, although its state may lag far behind. */
+    LEARNER,
+    /** Is also served by a learner if the request is a serializable range request. */
+    STALE,
+    /** Doesn't read the state, and is therefore served before the member is ready. */
+    STATELESS,
+    /** Is a read that operators use for a diagnosis, so its error always says why the member isn't ready. */
+    DIAGNOSTIC,
+    /** Renews leases, so its client must learn early that the member has lost its leader. */
+    RENEWAL,
+    /** Has a second JSON path, below {@code /v3/kv/}. */
+    KV_ALIAS
+  }
+
+  private final String fullName;
+  private final Access access;
+  private final String path;
+  private final Set<Trait> traits = EnumSet.noneOf(Trait.class);
+
+  Rpc(String fullName, Access access, String path, Trait... traits) {
+    this.fullName = fullName;
+    this.access = access;
+    this.path = path;
+    this.traits.addAll(List.of(traits));
+  }
+
+  /** Returns gRPC's name, such as {@code etcdserverpb.KV/Range}. */
+  public String fullName() {
+    return fullName;
+  }
+
+  public String service() {
+    return fullName.substring(0, fullName.indexOf('/'));
+  }
+
+  public String method() {
+    return fullName.substring(fullName.indexOf('/') + 1);
+  }
+
+  public List<String> jsonPaths() {
+    if (path.isEmpty()) {
+      return List.of();
+    }
+    return has(KV_ALIAS) ? List.of("/v3/" + path, "/v3/kv/" + path) : List.of("/v3/" + path);
+  }
+
+  public boolean has(Trait trait) {
+    return traits.contains(trait);
+  }
+
+  public boolean isUnary() {
+    return !has(STREAM) && !has(BIDI);
+  }
+
+  Access access() {
+    return access;
+  }
+}

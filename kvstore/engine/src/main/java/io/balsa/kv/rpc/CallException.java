@@ -1,0 +1,24 @@
+package io.balsa.kv.rpc;
+
+import io.balsa.kv.api.KvError.Code;
+
+/**
+ * Fails a call with a status that isn't one of etcd's errors, or that another member has returned. Has no stack trace,
+ * because such failures are expected.
+ */
+public final class CallException extends RuntimeException {
+  private static final long serialVersionUID = 1L;
+
+  private final Code code;
+  private final String text;
+
+  public CallException(Code code, String text) {
+    super(code + ": " + text, null, false, false);
+    this.code = code;
+    this.text = text;
+  }
+
+  public CallStatus status() {
+    return new CallStatus(code, text);
+  }
+}

@@ -1,0 +1,128 @@
+package io.balsa.kv.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Empty;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.proto.command.FollowedAuth;
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.auth.AuthState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Calls the dispatcher without gRPC and without threads. */
+final class DispatcherTest {
+  private static final Message EMPTY = Empty.getDefaultInstance();
+  private static final CallStatus NO_USER = CallStatus.of(KvError.USER_EMPTY);
+
+  private final MemoryBudget budget = new MemoryBudget(1 << 20);
+  private final TestMember member = new TestMember(budget);
+  private final CompletableFuture<Message> response = new CompletableFuture<>();
+  private final List<Message> handled = new ArrayList<>();
+
+  DispatcherTest() {
+    member.handlers.unary(Rpc.HASH, this::handle);
+    member.handlers.unary(Rpc.DEFRAGMENT, this::handle);
+    member.handlers.bidi(
+        Rpc.LEASE_KEEP_ALIVE,
+        call -> {
+          call.receive(handled::add, call::complete);
+          call.pull(2);
+        });
+  }
+
+  private CompletableFuture<Message> handle(Message request, Call call) {
+    handled.add(request);
+    call.memory().count(100_000);
+    return response;
+  }
+
+  private ScriptedClient start(Rpc rpc) {
+    return new ScriptedClient(member.dispatcher, rpc);
+  }
+
+  private void enableAuthentication() {
+    FollowedAuth.Builder auth = FollowedAuth.newBuilder();
+    auth.getSettingsBuilder().setEnabled(true);
+    member.auth = AuthState.of(auth.build());
+  }
+
+  @Test
+  void eachRequestOfStreamIsChecked() {
+    ScriptedClient client = start(Rpc.LEASE_KEEP_ALIVE);
+    client.events.onRequest(EMPTY);
+    enableAuthentication();
+    client.events.onRequest(EMPTY);
+    assertThat(client.end).isCompletedWithValue(NO_USER);
+    assertThat(handled).hasSize(1);
+  }
+
+  @Test
+  void singleRequestIsCheckedAgainAtHalfClose() {
+    ScriptedClient client = start(Rpc.DEFRAGMENT);
+    client.events.onRequest(EMPTY);
+    enableAuthentication();
+    client.events.onHalfClose();
+    assertThat(client.end).isCompletedWithValue(NO_USER);
+    assertThat(handled).isEmpty();
+  }
+
+  @Test
+  void responseOfReadIsCheckedButResponseOfChangeIsSent() {
+    ScriptedClient read = start(Rpc.HASH);
+    ScriptedClient change = start(Rpc.DEFRAGMENT);
+    read.sendOnly(EMPTY);
+    change.sendOnly(EMPTY);
+    enableAuthentication();
+    response.complete(EMPTY);
+    assertThat(read.end).isCompletedWithValue(NO_USER);
+    assertThat(read.sent).isEmpty();
+    assertThat(change.end).isCompletedWithValue(CallStatus.OK);
+  }
+
+  @Test
+  void unaryCallNeedsExactlyOneRequest() {
+    start(Rpc.HASH).events.onHalfClose();
+    ScriptedClient twice = start(Rpc.HASH);
+    twice.events.onRequest(EMPTY);
+    twice.sendOnly(EMPTY);
+    assertThat(member.outcomes)
+        .extracting(CallStatus::code)
+        .containsExactly(Code.INTERNAL, Code.INTERNAL);
+    assertThat(handled).isEmpty();
+  }
+
+  @Test
+  void waitingCallPullsNothingAndMissesNoEvent() {
+    CompletableFuture<Void> barrier = new CompletableFuture<>();
+    member.barrier = Optional.of(barrier);
+    ScriptedClient halfClosed = start(Rpc.LEASE_KEEP_ALIVE);
+    ScriptedClient cancelled = start(Rpc.LEASE_KEEP_ALIVE);
+    halfClosed.events.onHalfClose();
+    cancelled.events.onEnd();
+    assertThat(halfClosed.pulled).hasValue(0);
+    barrier.complete(null);
+    assertThat(halfClosed.end).isCompletedWithValue(CallStatus.OK);
+    assertThat(cancelled.pulled).hasValue(0);
+  }
+
+  @Test
+  void cancellationStopsHandlerReleasesMemoryAndIsObservedOnce() {
+    ScriptedClient client =
+        new ScriptedClient(member.dispatcher, Rpc.HASH, Map.of("large", "x".repeat(50_000)));
+    client.sendOnly(EMPTY);
+    assertThat(budget.used()).isGreaterThan(150_000);
+    client.events.onEnd();
+    client.events.onEnd();
+    assertThat(response).isCancelled();
+    assertThat(budget.used()).isZero();
+    assertThat(member.outcomes).extracting(CallStatus::code).containsExactly(Code.CANCELLED);
+  }
+}

@@ -1,0 +1,87 @@
+package io.balsa.kv.call;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/** A real dispatcher in virtual time, for the handlers that a test adds. The member is ready, and a token is a user's name. */
+public final class TestMember implements Authenticator {
+  static final Duration ELECTION = Duration.ofSeconds(1);
+
+  public final Handlers handlers = new Handlers();
+  public final Dispatcher dispatcher;
+  final ManualRuntime runtime = new ManualRuntime(1);
+  final List<CallStatus> outcomes = new CopyOnWriteArrayList<>();
+  AuthState auth = AuthState.INITIAL;
+  Optional<CompletableFuture<Void>> barrier = Optional.empty();
+  private boolean hasLeader = true;
+
+  public TestMember() {
+    this(MemoryBudget.UNLIMITED);
+  }
+
+  /** @param budget the memory for everything */
+  public TestMember(MemoryBudget budget) {
+    Lane timer = runtime.lane("calls");
+    ReadinessGate gate =
+        new ReadinessGate(
+            () -> {
+              throw new AssertionError("the gate is open");
+            },
+            timer);
+    gate.open();
+    dispatcher =
+        new Dispatcher(
+            handlers,
+            gate,
+            new LeaderRequirement(() -> hasLeader, ELECTION, timer),
+            () -> false,
+            this,
+            client -> {},
+            new ClientMemory(budget, budget, budget, budget, new ClientRejections()),
+            List.of((rpc, transport) -> (status, nanos) -> outcomes.add(status)),
+            runtime);
+  }
+
+  public static Dispatcher serving(Consumer<Handlers> service) {
+    TestMember member = new TestMember();
+    service.accept(member.handlers);
+    return member.dispatcher;
+  }
+
+  public void setLeader(boolean isPresent) {
+    hasLeader = isPresent;
+    dispatcher.leader().onLeaderChange();
+  }
+
+  @Override
+  public AuthState state() {
+    return auth;
+  }
+
+  @Override
+  public Optional<CompletableFuture<Void>> catchUp(Credentials credentials) {
+    return barrier;
+  }
+
+  @Override
+  public Caller resolve(Credentials credentials, AuthState state) {
+    return Caller.newBuilder()
+        .setUser(
+            Optional.ofNullable(credentials.token()).orElseThrow(KvError.USER_EMPTY::exception))
+        .setAuthRevision(state.revision())
+        .build();
+  }
+}

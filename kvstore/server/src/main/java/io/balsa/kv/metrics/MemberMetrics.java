@@ -1,0 +1,352 @@
+package io.balsa.kv.metrics;
+
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.proto.admin.Activity;
+import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.rpc.ServerVersion;
+import io.balsa.kv.state.CacheSizes;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.NodeStatus;
+import io.prometheus.metrics.core.metrics.Counter;
+import io.prometheus.metrics.core.metrics.CounterWithCallback;
+import io.prometheus.metrics.core.metrics.Gauge;
+import io.prometheus.metrics.core.metrics.GaugeWithCallback;
+import io.prometheus.metrics.instrumentation.jvm.JvmBufferPoolMetrics;
+import io.prometheus.metrics.instrumentation.jvm.JvmGarbageCollectorMetrics;
+import io.prometheus.metrics.instrumentation.jvm.JvmMemoryMetrics;
+import io.prometheus.metrics.instrumentation.jvm.JvmRuntimeInfoMetric;
+import io.prometheus.metrics.instrumentation.jvm.JvmThreadsMetrics;
+import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.DoubleSupplier;
+import java.util.function.ToDoubleFunction;
+
+/** The Prometheus metrics of a member. As in etcd, the names of some gauges end in {@code _total}. Thread-safe. */
+public final class MemberMetrics {
+  private static final List<AlarmType> ALARMS = List.of(AlarmType.NOSPACE, AlarmType.CORRUPT);
+
+  private final PrometheusRegistry registry;
+  private final MemberContext member;
+  private final long quotaBytes;
+  private final Engine engine;
+  private final SlowApplyLog slowApplies;
+  private final CallMetrics calls;
+
+  private final Counter leaderChanges;
+
+  private boolean gaugesAdded; // Guarded by this.
+
+  /** @param isExtensive whether to measure the duration of calls */
+  public MemberMetrics(
+      Engine engine,
+      PrometheusRegistry registry,
+      long quotaBytes,
+      boolean isExtensive,
+      SlowApplyLog slowApplies) {
+    this.engine = engine;
+    this.registry = registry;
+    this.member = engine.context();
+    this.quotaBytes = quotaBytes;
+    this.slowApplies = slowApplies;
+    calls = new CallMetrics(registry, isExtensive);
+    leaderChanges =
+        Counter.builder()
+            .name("etcd_server_leader_changes_seen_total")
+            .help("Number of leader changes.")
+            .register(registry);
+  }
+
+  /** Returns the observer that counts calls. */
+  public CallMetrics calls() {
+    return calls;
+  }
+
+  public void onLeaderChange() {
+    leaderChanges.inc();
+  }
+
+  private void addDetails() {
+    gauge(
+        "etcd_debugging_mvcc_watcher_total",
+        "Number of open watches.",
+        () -> engine.details().getWatches());
+    gauge(
+        "balsa_leases",
+        "Number of leases on the leader, 0 elsewhere.",
+        () -> engine.details().getLeases());
+    GaugeWithCallback.builder()
+        .name("balsa_operation_duration_seconds")
+        .help("Durations of clients' reads and writes and of flushes of the log, in the last 10 s.")
+        .labelNames("operation", "quantile")
+        .callback(
+            gauge -> {
+              MemberDetails now = engine.details();
+              reportDurations(gauge, "read", now.getReads());
+              reportDurations(gauge, "write", now.getWrites());
+              reportDurations(gauge, "log_flush", now.getLogFlushes());
+            })
+        .register(registry);
+  }
+
+  private static void reportDurations(
+      GaugeWithCallback.Callback gauge, String operation, Activity activity) {
+    gauge.call(activity.getMedianMs() / 1e3, operation, "0.5");
+    gauge.call(activity.getP99Ms() / 1e3, operation, "0.99");
+  }
+
+  /**
+   * Returns all metrics. The first call adds those that only report the state of other components, because setting them
+   * up would delay the start of the member.
+   */
+  public synchronized PrometheusRegistry registry() {
+    if (!gaugesAdded) {
+      gaugesAdded = true;
+      addGauges();
+    }
+    return registry;
+  }
+
+  private void addGauges() {
+    addIdentity(member.self());
+    addDetails();
+    addRaft(member.router(), member::isLearner);
+    gauge(
+        "balsa_server_ready",
+        "Whether this member has caught up since its start, and serves clients.",
+        () -> engine.gate().isOpen() ? 1 : 0);
+    gauge(
+        "balsa_server_pending_voters",
+        "Members that are listed as voters, but count towards no quorum until they have caught up.",
+        () -> member.replica().status().committedMembership().promotable().size());
+    addStore(member.state(), quotaBytes);
+    counter(
+        "etcd_server_slow_apply_total",
+        "Batches of commands that took longer than --warning-apply-duration.",
+        slowApplies::count);
+    addClientLimits(member.memory());
+    addLongReads(member.scheduler());
+    if (member.traffic().isEnabled()) {
+      PrefixMetrics.add(member.traffic(), registry);
+    }
+    if (!engine.prefixQuotas().quotas().isEmpty()) {
+      PrefixMetrics.add(engine.prefixQuotas(), registry);
+    }
+    ProcessMetrics.builder().register(registry);
+    JvmRuntimeInfoMetric.builder().register(registry);
+    JvmMemoryMetrics.builder().register(registry);
+    JvmBufferPoolMetrics.builder().register(registry);
+    JvmGarbageCollectorMetrics.builder().register(registry);
+    JvmThreadsMetrics.builder().register(registry);
+  }
+
+  private void addIdentity(MemberId self) {
+    labelled("etcd_server_id", "ID of this member.", "server_id", self.toString());
+    labelled(
+        "etcd_server_version", "etcd version of the API.", "server_version", ServerVersion.ETCD);
+    labelled(
+        "etcd_cluster_version",
+        "Lowest version of all members.",
+        "cluster_version",
+        ServerVersion.CLUSTER.substring(0, ServerVersion.CLUSTER.lastIndexOf('.')));
+  }
+
+  private void addRaft(RequestRouter router, BooleanSupplier isLearner) {
+    ofNode(
+        "etcd_server_has_leader",
+        "Whether the cluster has a leader.",
+        router,
+        node -> node.leader().isPresent() ? 1 : 0);
+    ofNode(
+        "etcd_server_is_leader",
+        "Whether this member is the leader.",
+        router,
+        node -> node.isLeader() ? 1 : 0);
+    gauge(
+        "etcd_server_is_learner",
+        "Whether this member is a learner.",
+        () -> isLearner.getAsBoolean() ? 1 : 0);
+    ofNode(
+        "etcd_server_proposals_committed_total",
+        "Index of the last committed entry.",
+        router,
+        NodeStatus::commitIndex);
+    ofNode(
+        "etcd_server_proposals_applied_total",
+        "Index of the last applied entry.",
+        router,
+        NodeStatus::appliedIndex);
+    ofNode("balsa_raft_term", "Current term.", router, NodeStatus::term);
+    ofNode("balsa_raft_first_index", "First entry in the log.", router, NodeStatus::firstIndex);
+    ofNode("balsa_raft_last_index", "Last entry in the log.", router, NodeStatus::lastIndex);
+    gauge(
+        "etcd_server_proposals_pending",
+        "Proposals from clients of this member that are in flight.",
+        () -> router.proposals().pending());
+    counter(
+        "etcd_server_proposals_failed_total",
+        "Proposals from clients of this member that failed or have an unknown outcome.",
+        () -> router.proposals().failed());
+  }
+
+  private void addStore(KvStateMachine state, long quotaBytes) {
+    addCaches(state);
+    gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store on the disk.", state::dbSize);
+    gauge(
+        "etcd_mvcc_db_total_size_in_use_in_bytes",
+        "Size of the store on the disk without superseded data.",
+        state::dbSizeInUse);
+    gauge(
+        "etcd_server_quota_backend_bytes",
+        "Size of the store at which writes are rejected.",
+        () -> quotaBytes);
+    gauge(
+        "etcd_debugging_mvcc_current_revision",
+        "Revision of the last applied write.",
+        () -> state.events().currentRevision());
+    gauge(
+        "etcd_debugging_mvcc_compact_revision",
+        "Revision of the last compaction.",
+        () -> state.events().compactedRevision());
+    counter("etcd_mvcc_put_total", "Written keys.", () -> state.writeCounts().puts());
+    counter("etcd_mvcc_delete_total", "Deleted keys.", () -> state.writeCounts().deletes());
+    GaugeWithCallback.builder()
+        .name("balsa_alarm_active")
+        .help("Whether any member has raised this alarm.")
+        .labelNames("alarm")
+        .callback(gauge -> ALARMS.forEach(type -> gauge.call(isActive(state, type), type.name())))
+        .register(registry);
+  }
+
+  private static int isActive(KvStateMachine state, AlarmType type) {
+    return state.alarms().active().stream().anyMatch(alarm -> alarm.type() == type) ? 1 : 0;
+  }
+
+  private void addClientLimits(ClientMemory memory) {
+    Map<String, MemoryBudget> budgets =
+        Map.of(
+            "responses", memory.responses(),
+            "requests", memory.requests(),
+            "watches", memory.watches(),
+            "leases", memory.leases());
+    ofBudgets(
+        "balsa_client_memory_bytes", "Memory in use for clients.", budgets, MemoryBudget::used);
+    ofBudgets(
+        "balsa_client_memory_max_bytes",
+        "Memory that all clients together may use.",
+        budgets,
+        MemoryBudget::bytesMax);
+    ofBudgets(
+        "balsa_client_memory_waiting",
+        "Calls that wait for memory.",
+        budgets,
+        MemoryBudget::waiting);
+    CounterWithCallback.builder()
+        .name("balsa_client_rejections_total")
+        .help("Connections and calls that were ended to protect this member.")
+        .labelNames("reason")
+        .callback(
+            counter ->
+                memory
+                    .rejections()
+                    .counts()
+                    .forEach(
+                        (reason, count) ->
+                            counter.call(count, reason.name().toLowerCase(Locale.ROOT))))
+        .register(registry);
+  }
+
+  private void addCaches(KvStateMachine state) {
+    GaugeWithCallback.builder()
+        .name("balsa_cache_bytes")
+        .help("Memory that the caches of the store occupy.")
+        .labelNames("kind")
+        .callback(
+            gauge -> {
+              CacheSizes sizes = state.cacheSizes();
+              gauge.call(sizes.blocks(), "blocks");
+              gauge.call(sizes.values(), "values");
+              gauge.call(sizes.ranges(), "ranges");
+            })
+        .register(registry);
+  }
+
+  private void addLongReads(Scheduler scheduler) {
+    gauge(
+        "balsa_long_reads_running",
+        "Reads of many keys or large responses that are running.",
+        () -> scheduler.load().running());
+    gauge(
+        "balsa_long_reads_waiting",
+        "Reads of many keys or large responses that wait for a free thread.",
+        () -> scheduler.load().waiting());
+    counter(
+        "balsa_long_reads_wait_seconds_total",
+        "Time that long reads have waited for a free thread.",
+        () -> scheduler.load().readWait().toNanos() / 1e9);
+    counter(
+        "balsa_long_reads_paced_seconds_total",
+        "Time that long responses were held back to protect the latency of writes.",
+        () -> scheduler.load().sendWait().toNanos() / 1e9);
+    gauge(
+        "balsa_long_reads_paced_bytes_per_second",
+        "The bandwidth that long responses share while they are held back.",
+        () -> scheduler.load().bytesPerSecond());
+  }
+
+  private void ofBudgets(
+      String name,
+      String help,
+      Map<String, MemoryBudget> budgets,
+      ToDoubleFunction<MemoryBudget> value) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .labelNames("kind")
+        .callback(
+            gauge ->
+                budgets.forEach((kind, budget) -> gauge.call(value.applyAsDouble(budget), kind)))
+        .register(registry);
+  }
+
+  private void ofNode(
+      String name, String help, RequestRouter router, ToDoubleFunction<NodeStatus> value) {
+    gauge(name, help, () -> value.applyAsDouble(router.replica().status()));
+  }
+
+  private void counter(String name, String help, DoubleSupplier value) {
+    CounterWithCallback.builder()
+        .name(name)
+        .help(help)
+        .callback(counter -> counter.call(value.getAsDouble()))
+        .register(registry);
+  }
+
+  private void gauge(String name, String help, DoubleSupplier value) {
+    GaugeWithCallback.builder()
+        .name(name)
+        .help(help)
+        .callback(gauge -> gauge.call(value.getAsDouble()))
+        .register(registry);
+  }
+
+  private void labelled(String name, String help, String label, String value) {
+    Gauge.builder()
+        .name(name)
+        .help(help)
+        .labelNames(label)
+        .register(registry)
+        .labelValues(value)
+        .set(1);
+  }
+}

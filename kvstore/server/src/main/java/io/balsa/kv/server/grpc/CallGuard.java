@@ -1,0 +1,203 @@
+package io.balsa.kv.server.grpc;
+
+import io.balsa.kv.http.IncompleteHeaders;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.server.port.ClientLimits;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the {@link ClientLimits} to the calls of a gRPC connection: refuses calls above the limit, delays large
+ * requests, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC.
+ * Runs on the connection's event loop.
+ */
+final class CallGuard extends Http2FrameListenerDecorator {
+
+  private final Http2ConnectionHandler handler;
+  private final Http2Connection connection;
+  private final ClientLimits limits;
+  private final OpenCalls calls;
+  private final RequestGate requests;
+  private final ResponseMonitor responses;
+
+  /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
+  private final IncompleteHeaders incomplete;
+
+  private boolean hasSettings;
+
+  /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
+  private @Nullable ChannelHandlerContext context;
+
+  private CallGuard(
+      Http2ConnectionHandler handler,
+      Http2FrameListener grpc,
+      ClientLimits limits,
+      OpenCalls calls) {
+    super(grpc);
+    this.handler = handler;
+    this.connection = handler.connection();
+    this.limits = limits;
+    this.calls = calls;
+    this.incomplete = new IncompleteHeaders(limits.memory().requests());
+    this.requests = new RequestGate(this, handler, grpc, limits);
+    this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
+  }
+
+  static void install(Http2ConnectionHandler handler, ClientLimits limits, OpenCalls calls) {
+    CallGuard guard = new CallGuard(handler, handler.decoder().frameListener(), limits, calls);
+    handler.decoder().frameListener(guard);
+    handler
+        .connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamActive(Http2Stream stream) {
+                calls.onOpened();
+              }
+
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                calls.onClosed();
+                guard.requests.onClosed(stream);
+              }
+            });
+  }
+
+  /** Settings are the first frame of every connection. */
+  @Override
+  public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
+      throws Http2Exception {
+    if (!hasSettings) {
+      hasSettings = true;
+      ctx.pipeline().addBefore(ctx.name(), null, incomplete);
+    }
+    listener.onSettingsRead(ctx, settings);
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    if (admit(ctx, streamId)) {
+      listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
+    }
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean endOfStream)
+      throws Http2Exception {
+    if (admit(ctx, streamId)) {
+      listener.onHeadersRead(
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+    }
+  }
+
+  /** Returns false if the call is refused. */
+  private boolean admit(ChannelHandlerContext ctx, int streamId) {
+    incomplete.onDecoded();
+    if (context == null) {
+      context = ctx;
+      calls.addConnection(this);
+      ctx.channel().closeFuture().addListener(closed -> calls.removeConnection(this));
+    }
+    Http2Stream stream = connection.stream(streamId);
+    if (stream == null) {
+      return true;
+    }
+    if (calls.areTooMany()) {
+      cancel(ctx, stream, Reason.TOO_MANY_CALLS);
+      return false;
+    }
+    return true;
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
+      throws Http2Exception {
+    incomplete.onDecoded();
+    Http2Stream stream = connection.stream(streamId);
+    return stream == null
+        ? listener.onDataRead(ctx, streamId, data, padding, endOfStream)
+        : requests.onData(ctx, stream, data, padding, endOfStream);
+  }
+
+  @Override
+  public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment)
+      throws Http2Exception {
+    incomplete.onDecoded();
+    responses.onWindowUpdate(streamId, increment);
+    listener.onWindowUpdateRead(ctx, streamId, increment);
+  }
+
+  @Override
+  public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+    incomplete.onDecoded();
+    listener.onPingRead(ctx, data);
+  }
+
+  @Override
+  public void onPingAckRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+    incomplete.onDecoded();
+    listener.onPingAckRead(ctx, data);
+  }
+
+  /** Cancels the calls that make no progress, if others need their memory. Thread-safe. */
+  void checkProgress() {
+    ChannelHandlerContext ctx = context;
+    if (ctx == null) {
+      return;
+    }
+    ctx.executor()
+        .execute(
+            () -> {
+              if (!ctx.channel().isActive()) {
+                return;
+              }
+              try {
+                requests.checkProgress();
+                responses.checkProgress(ctx);
+              } catch (Http2Exception e) {
+                handler.onError(ctx, true, e);
+              }
+            });
+  }
+
+  /** Cancels a call for exceeding a limit. Clients treat a refused call as not processed and may retry it. */
+  void cancel(ChannelHandlerContext ctx, Http2Stream stream, Reason reason) {
+    limits.memory().rejections().add(reason);
+    long code =
+        (reason == Reason.SLOW_RESPONSE ? Http2Error.CANCEL : Http2Error.REFUSED_STREAM).code();
+    try {
+      // gRPC handles the cancellation as if the client had sent it.
+      listener.onRstStreamRead(ctx, stream.id(), code);
+    } catch (Http2Exception e) {
+      handler.onError(ctx, true, e);
+    }
+    var unused = handler.resetStream(ctx, stream.id(), code, ctx.newPromise());
+    ctx.flush();
+  }
+}

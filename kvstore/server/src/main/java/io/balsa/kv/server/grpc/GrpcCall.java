@@ -1,0 +1,134 @@
+package io.balsa.kv.server.grpc;
+
+import com.google.protobuf.Message;
+import io.balsa.kv.call.CallTransport;
+import io.balsa.kv.call.Connection;
+import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.http.ClientCertificate;
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.rpc.ClientId;
+import io.grpc.Attributes;
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The transport of a gRPC call. gRPC enforces the call's deadline by cancelling it. */
+final class GrpcCall implements CallTransport {
+  private static final Attributes.Key<Connection> CONNECTION = Attributes.Key.create("connection");
+
+  /** The few headers that this program reads. Cached, because creating a key validates its name. */
+  private static final Map<String, Metadata.Key<String>> KEYS = new ConcurrentHashMap<>();
+
+  private final ServerCall<?, Object> call;
+  private final Metadata headers;
+  private final Connection connection;
+  private boolean hasSentHeaders;
+
+  private GrpcCall(ServerCall<?, Object> call, Metadata headers) {
+    this.call = call;
+    this.headers = headers;
+    this.connection = connection(call);
+  }
+
+  /** Returns the attributes of a socket that has completed its TLS handshake, if it has one. */
+  static Attributes attributes(Channel socket) {
+    String name = ClientCertificate.commonName(socket);
+    InetSocketAddress address = (InetSocketAddress) socket.remoteAddress();
+    Connection connection =
+        new Connection(ClientId.ofPeer(name, address), address, name, socket.eventLoop(), 1);
+    return Attributes.newBuilder().set(CONNECTION, connection).build();
+  }
+
+  static <Q> ServerCall.Listener<Q> start(
+      Dispatcher dispatcher, Rpc rpc, ServerCall<Q, Object> call, Metadata headers) {
+    CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers));
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onMessage(Q request) {
+        events.onRequest((Message) request);
+      }
+
+      @Override
+      public void onHalfClose() {
+        events.onHalfClose();
+      }
+
+      @Override
+      public void onReady() {
+        events.onReady();
+      }
+
+      @Override
+      public void onCancel() {
+        events.onEnd();
+      }
+
+      @Override
+      public void onComplete() {
+        events.onEnd();
+      }
+    };
+  }
+
+  static Connection connection(ServerCall<?, ?> call) {
+    return Objects.requireNonNullElse(call.getAttributes().get(CONNECTION), Connection.IN_PROCESS);
+  }
+
+  @Override
+  public Connection connection() {
+    return connection;
+  }
+
+  @Override
+  public @Nullable String header(String name) {
+    Metadata.Key<String> key = KEYS.get(name);
+    if (key == null) {
+      key = Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+      KEYS.put(name, key);
+    }
+    return headers.get(key);
+  }
+
+  /** The frames don't show this size: with HPACK's dynamic table, a single byte can stand for a header of 4 KiB. */
+  @Override
+  public long headerBytes() {
+    long bytes = 0;
+    for (byte[] nameOrValue : InternalMetadata.serialize(headers)) { // Copies only references.
+      bytes += nameOrValue.length;
+    }
+    return bytes;
+  }
+
+  @Override
+  public void pull(int requests) {
+    call.request(requests);
+  }
+
+  @Override
+  public boolean isReady() {
+    return call.isReady();
+  }
+
+  @Override
+  public void send(Object response) {
+    if (!hasSentHeaders) {
+      hasSentHeaders = true;
+      call.sendHeaders(new Metadata());
+    }
+    call.sendMessage(response);
+  }
+
+  @Override
+  public void close(CallStatus status) {
+    Status code = Status.fromCodeValue(status.code().number());
+    call.close(status.isOk() ? code : code.withDescription(status.text()), new Metadata());
+  }
+}

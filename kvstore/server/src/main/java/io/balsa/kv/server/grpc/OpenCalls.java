@@ -1,0 +1,56 @@
+package io.balsa.kv.server.grpc;
+
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.server.port.ClientLimits;
+import io.netty.util.concurrent.EventExecutor;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The open gRPC calls of all connections. Regularly checks whether calls with large messages make progress. Thread-safe.
+ */
+final class OpenCalls {
+  private final ClientLimits limits;
+  private final AtomicInteger count = new AtomicInteger();
+  private final Set<CallGuard> connections = ConcurrentHashMap.newKeySet();
+
+  OpenCalls(ClientLimits limits) {
+    this.limits = limits;
+  }
+
+  void onOpened() {
+    count.incrementAndGet();
+  }
+
+  void onClosed() {
+    count.decrementAndGet();
+  }
+
+  boolean areTooMany() {
+    return count.get() > limits.callsMax();
+  }
+
+  void addConnection(CallGuard connection) {
+    connections.add(connection);
+  }
+
+  void removeConnection(CallGuard connection) {
+    connections.remove(connection);
+  }
+
+  /** Starts the checks. A single timer serves all connections, and does nothing unless clients use much memory. */
+  void startChecks(EventExecutor timer) {
+    long nanos = limits.progressInterval().toNanos();
+    var unused =
+        timer.scheduleWithFixedDelay(this::checkProgress, nanos, nanos, TimeUnit.NANOSECONDS);
+  }
+
+  private void checkProgress() {
+    ClientMemory memory = limits.memory();
+    if (memory.requests().used() > 0 || memory.responses().used() > 0) {
+      connections.forEach(CallGuard::checkProgress);
+    }
+  }
+}

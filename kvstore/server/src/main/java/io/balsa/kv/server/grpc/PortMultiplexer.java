@@ -1,0 +1,46 @@
+package io.balsa.kv.server.grpc;
+
+import io.balsa.kv.server.port.ClientLimits;
+import io.balsa.kv.server.port.HandshakeLogger;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelPipeline;
+import io.netty.util.AsciiString;
+import java.util.function.Consumer;
+
+/**
+ * Lets gRPC and HTTP/1.1 share a port, with and without TLS. Adds a {@link TlsInstaller} and a {@link PrefaceDetector}
+ * to the pipeline, in front of gRPC's negotiation. Thread-safe.
+ */
+final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegotiator {
+  private final InternalProtocolNegotiator.ProtocolNegotiator grpc =
+      InternalProtocolNegotiators.serverPlaintext();
+  private final HandshakeLogger handshakes = new HandshakeLogger();
+  private final Consumer<ChannelPipeline> http1;
+  private final ClientLimits limits;
+  private final OpenCalls calls;
+
+  PortMultiplexer(Consumer<ChannelPipeline> http1, ClientLimits limits, OpenCalls calls) {
+    this.http1 = http1;
+    this.limits = limits;
+    this.calls = calls;
+  }
+
+  @Override
+  public AsciiString scheme() {
+    return grpc.scheme();
+  }
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
+    CallGuard.install(handler, limits, calls);
+    return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1));
+  }
+
+  @Override
+  public void close() {
+    grpc.close();
+  }
+}

@@ -1,0 +1,361 @@
+package io.balsa.kv.server.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import io.balsa.kv.http.HttpRoutes;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.PutResponse;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.server.port.ClientLimits;
+import io.balsa.kv.server.port.ConnectionLimit;
+import io.balsa.kv.server.port.HttpPort;
+import io.balsa.kv.server.port.ListenerTls;
+import io.balsa.kv.server.port.ReservedPort;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Clients that exceed a limit don't affect others. All frames are valid or harmless to other software. Faulty clients use
+ * plaintext, and the well-behaved one uses TLS on the same port.
+ */
+@Timeout(60)
+final class ClientLimitsTest {
+  private static final int MIB = 1 << 20;
+  private static final int CANCELLATIONS_MAX = 1000;
+  private static final int REFUSED_STREAM = 7;
+  private static final String RANGE = "/etcdserverpb.KV/Range";
+  private static final String PUT = "/etcdserverpb.KV/Put";
+
+  private final MemoryBudget responses = new MemoryBudget(8 * MIB);
+  private final MemoryBudget requests = new MemoryBudget(8 * MIB);
+  private final ClientRejections rejections = new ClientRejections();
+  private final ClientLimits limits =
+      new ClientLimits(
+          new ClientMemory(
+              responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections),
+          Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
+          3 * MIB,
+          new ConnectionLimit(3, rejections),
+          new ConnectionLimit(3, rejections),
+          4,
+          CANCELLATIONS_MAX,
+          Duration.ofMillis(50));
+  private final ReservedPort socket = bind();
+  private ClientPort port;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void open() throws Exception {
+    X509Bundle certificate =
+        new CertificateBuilder()
+            .subject("CN=member")
+            .addSanIpAddress("127.0.0.1")
+            .setIsCertificateAuthority(true)
+            .buildSelfSigned();
+    SslContext tls =
+        GrpcSslContexts.configure(SslContextBuilder.forServer(certificate.toKeyManagerFactory()))
+            .build();
+    socket.useTls(new ListenerTls(() -> tls, true));
+    port = serve(socket, Duration.ofNanos(1));
+    channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", socket.address().getPort())
+            .sslContext(
+                GrpcSslContexts.forClient().trustManager(certificate.getCertificate()).build())
+            .build();
+  }
+
+  private static ReservedPort bind() {
+    return ReservedPort.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "clients");
+  }
+
+  private ClientPort serve(ReservedPort listener, Duration keepAliveMinTime) {
+    return ClientPort.serve(
+        List.of(listener),
+        new ClientPort.Settings(
+            2 * MIB, 100, keepAliveMinTime, Duration.ofHours(2), Duration.ofSeconds(20)),
+        List.of(new Kv().bindService()),
+        new HttpRoutes(),
+        limits);
+  }
+
+  @AfterEach
+  void close() {
+    channel.shutdownNow();
+    port.close();
+  }
+
+  private void assertOthersAreServed() {
+    RangeResponse response =
+        KVGrpc.newBlockingStub(channel)
+            .withWaitForReady()
+            .withDeadlineAfter(20, TimeUnit.SECONDS)
+            .range(RangeRequest.getDefaultInstance());
+    assertThat(response.getCount()).isEqualTo(1);
+  }
+
+  private long rejected(Reason reason) {
+    return rejections.counts().getOrDefault(reason, 0L);
+  }
+
+  @Test
+  void allPortsTogetherUseOnlyTheirFileDescriptors() {
+    int threads = Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+    ClientLimits few =
+        ClientLimits.of(
+            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), limits.scheduler(), MIB);
+    assertThat(few.connections().connectionsMax()).isEqualTo(224);
+    assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
+  }
+
+  @Test
+  void idleClientMayPing() throws Exception {
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      for (int i = 0; i < 20; i++) {
+        client.send(RawHttp2Client.PING, 0, 0, new byte[8]);
+        client.flush();
+        assertThat(client.next(RawHttp2Client.PING).flags()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
+  void clientThatPingsTooOftenIsDisconnected() throws Exception {
+    ReservedPort other = bind();
+    ClientPort strict = serve(other, Duration.ofHours(1));
+    try (RawHttp2Client client = new RawHttp2Client(other.address())) {
+      for (int i = 0; i < 10; i++) {
+        client.send(RawHttp2Client.PING, 0, 0, new byte[8]);
+      }
+      client.flush();
+      byte[] goAway = client.next(RawHttp2Client.GOAWAY).payload();
+      assertThat(new String(goAway, 8, 14, StandardCharsets.US_ASCII)).isEqualTo("too_many_pings");
+    } finally {
+      strict.close();
+    }
+  }
+
+  @Test
+  void callsAndConnectionsAreLimited() throws Exception {
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      for (int stream = 1; stream <= 9; stream += 2) {
+        client.startCall(stream, RANGE);
+      }
+      client.flush();
+      RawHttp2Client.Frame refusal = client.next(RawHttp2Client.RST_STREAM);
+      assertThat(refusal.stream()).isEqualTo(9);
+      assertThat(refusal.errorCode()).isEqualTo(REFUSED_STREAM);
+      assertThat(rejected(Reason.TOO_MANY_CALLS)).isEqualTo(1);
+      try (RawHttp2Client second = new RawHttp2Client(socket.address());
+          RawHttp2Client third = new RawHttp2Client(socket.address())) {
+        second.next(RawHttp2Client.SETTINGS);
+        third.next(RawHttp2Client.SETTINGS);
+        try (Socket fourth = connect(socket)) {
+          assertThat(endsWithoutData(fourth)).isTrue();
+        }
+      }
+      assertThat(rejected(Reason.TOO_MANY_CONNECTIONS)).isEqualTo(1);
+    }
+    assertOthersAreServed();
+  }
+
+  private static Socket connect(ReservedPort listener) throws IOException {
+    Socket client = new Socket(listener.address().getAddress(), listener.address().getPort());
+    client.setSoTimeout(20_000);
+    return client;
+  }
+
+  private static boolean endsWithoutData(Socket client) throws IOException {
+    try {
+      return client.getInputStream().read() < 0;
+    } catch (SocketException reset) {
+      return true;
+    }
+  }
+
+  @Test
+  void separateHttpPortHasTheSameLimits() throws Exception {
+    ReservedPort httpSocket = bind();
+    ReservedPort metricsSocket = bind();
+    HttpRoutes routes = new HttpRoutes();
+    HttpPort http = HttpPort.serve(List.of(httpSocket), routes, MIB, limits);
+    HttpPort metrics = HttpPort.serve(List.of(metricsSocket), routes, MIB, limits.forMonitoring());
+    assertThat(requests.open().tryExtend(6 * MIB)).isTrue();
+    try (Socket upload = connect(httpSocket);
+        RawHttp2Client second = new RawHttp2Client(socket.address());
+        RawHttp2Client third = new RawHttp2Client(socket.address())) {
+      second.next(RawHttp2Client.SETTINGS);
+      third.next(RawHttp2Client.SETTINGS);
+      String head = "POST / HTTP/1.1\r\nHost: member\r\nContent-Length: " + MIB + "\r\n\r\n";
+      upload.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      upload.getOutputStream().write(new byte[MIB / 4]);
+      while (requests.waiting() == 0) {
+        Thread.onSpinWait();
+      }
+      try (Socket fourth = connect(httpSocket);
+          Socket monitoring = connect(metricsSocket)) {
+        assertThat(endsWithoutData(fourth)).isTrue();
+        monitoring
+            .getOutputStream()
+            .write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        assertThat(endsWithoutData(monitoring)).isFalse();
+      }
+    } finally {
+      http.close();
+      metrics.close();
+    }
+  }
+
+  @Test
+  void clientThatCancelsTooManyCallsIsDisconnected() throws Exception {
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      int stream = 1;
+      try {
+        for (int i = 0; i <= CANCELLATIONS_MAX; i++) {
+          client.startCall(stream, RANGE);
+          client.send(RawHttp2Client.RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8});
+          stream += 2;
+        }
+        client.flush();
+        client.next(RawHttp2Client.GOAWAY);
+      } catch (SocketException disconnected) {
+        assertThat(stream).isGreaterThan(CANCELLATIONS_MAX);
+      }
+    }
+    assertOthersAreServed();
+  }
+
+  @Test
+  void invalidFramesEndOnlyTheirConnection() throws Exception {
+    byte[] invalid = new byte[100];
+    java.util.Arrays.fill(invalid, (byte) 0xff);
+    for (int type : new int[] {RawHttp2Client.HEADERS, RawHttp2Client.SETTINGS}) {
+      try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+        client.send(type, 0xff, 1, invalid);
+        client.flush();
+        assertThat(client.next(RawHttp2Client.GOAWAY).payload()).isNotEmpty();
+      }
+    }
+    assertOthersAreServed();
+  }
+
+  @Test
+  void largeRequestWaitsForMemoryWithoutDelayingSmallOnes() throws Exception {
+    MemoryBudget.Reservation other = requests.open();
+    assertThat(other.tryExtend(6 * MIB)).isTrue();
+    PutRequest large =
+        PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[3 * MIB / 2])).build();
+    ListenableFuture<PutResponse> put = KVGrpc.newFutureStub(channel).put(large);
+    while (requests.waiting() == 0) {
+      Thread.onSpinWait();
+    }
+    assertOthersAreServed();
+    assertThat(put.isDone()).isFalse();
+    other.close();
+    assertThat(put.get(20, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(3 * MIB / 2);
+    while (requests.used() > 0) {
+      Thread.onSpinWait(); // The call ends shortly after the client has received its response.
+    }
+  }
+
+  @Test
+  void callWithSlowRequestIsCancelledWhileOthersWait() throws Exception {
+    MemoryBudget.Reservation waiting = requests.open();
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, PUT);
+      client.send(RawHttp2Client.DATA, 0, 1, new byte[] {0, 0, 0x10, 0, 0}); // 1 MiB follows.
+      client.flush();
+      while (requests.used() == 0) {
+        Thread.onSpinWait();
+      }
+      var granted = waiting.exchange(6 * MIB);
+      assertThat(client.next(RawHttp2Client.RST_STREAM).stream()).isEqualTo(1);
+      granted.get(20, TimeUnit.SECONDS);
+    }
+    assertThat(rejected(Reason.SLOW_REQUEST)).isEqualTo(1);
+  }
+
+  @Test
+  void callWithoutEndIsCancelledWhileOthersWait() throws Exception {
+    byte[] value = new byte[20_000];
+    byte[] put = PutRequest.newBuilder().setValue(ByteString.copyFrom(value)).build().toByteArray();
+    MemoryBudget.Reservation waiting = requests.open();
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, PUT);
+      byte[] length = {0, 0, 0, (byte) (put.length >> 8), (byte) put.length};
+      client.send(RawHttp2Client.DATA, 0, 1, length);
+      client.send(RawHttp2Client.DATA, 0, 1, java.util.Arrays.copyOf(put, 10_000));
+      client.send(RawHttp2Client.DATA, 0, 1, java.util.Arrays.copyOfRange(put, 10_000, put.length));
+      client.flush();
+      while (requests.used() == 0) {
+        Thread.onSpinWait();
+      }
+      var granted = waiting.exchange(6 * MIB);
+      assertThat(client.next(RawHttp2Client.RST_STREAM).stream()).isEqualTo(1);
+      granted.get(20, TimeUnit.SECONDS);
+    }
+    assertThat(rejected(Reason.SLOW_REQUEST)).isEqualTo(1);
+  }
+
+  @Test
+  void callWithUnreadResponseIsCancelledWhileOthersWait() throws Exception {
+    assertThat(responses.open().tryExtend(6 * MIB)).isTrue();
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, RANGE);
+      // An empty message. The response is larger than the client's flow-control window.
+      client.send(RawHttp2Client.DATA, RawHttp2Client.END_STREAM, 1, new byte[5]);
+      client.flush();
+      assertThat(client.next(RawHttp2Client.RST_STREAM).stream()).isEqualTo(1);
+    }
+    assertThat(rejected(Reason.SLOW_RESPONSE)).isEqualTo(1);
+    assertOthersAreServed();
+  }
+
+  /** Responds with 256 KiB to a range request, and with the size of the value to a put. */
+  private static final class Kv extends KVGrpc.KVImplBase {
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
+      KeyValue.Builder kv = KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[MIB / 4]));
+      observer.onNext(RangeResponse.newBuilder().setCount(1).addKvs(kv).build());
+      observer.onCompleted();
+    }
+
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+      PutResponse.Builder response = PutResponse.newBuilder();
+      response.getHeaderBuilder().setRevision(request.getValue().size());
+      observer.onNext(response.build());
+      observer.onCompleted();
+    }
+  }
+}
