@@ -14,7 +14,7 @@
   <name>Balsa: examples</name>
   <description>The examples, the benchmarks and the system tests, with their launchers in bin.</description>
 
-  <!-- Dependencies point one way: quickstart ◄ benchmarks, system-tests. -->
+  <!-- All three get their clusters from kvstore/testkit. -->
   <modules>
     <module>quickstart</module>
     <module>benchmarks</module>
@@ -80,7 +80,7 @@
               <BALSA_JIT>quick</BALSA_JIT>
             </environmentVariables>
             <systemPropertyVariables>
-              <logback.configurationFile>io/balsa/examples/logback.xml</logback.configurationFile>
+              <logback.configurationFile>io/balsa/kv/testkit/logback.xml</logback.configurationFile>
             </systemPropertyVariables>
           </configuration>
         </plugin>

@@ -14,12 +14,13 @@
   <name>Balsa: store</name>
   <description>The modules of the etcd-compatible store.</description>
 
-  <!-- Dependencies point one way: api ◄ engine ◄ server ◄ cli ◄ packaging. -->
+  <!-- Dependencies point one way: api ◄ engine ◄ server ◄ cli ◄ packaging, and server ◄ testkit. -->
   <modules>
     <module>api</module>
     <module>engine</module>
     <module>server</module>
     <module>cli</module>
+    <module>testkit</module>
     <module>packaging</module>
     <module>tests</module>
   </modules>

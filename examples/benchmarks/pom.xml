@@ -23,7 +23,15 @@
   <dependencies>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>examples-quickstart</artifactId>
+      <artifactId>balsa-kv-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-testkit</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

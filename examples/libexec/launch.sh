@@ -128,6 +128,6 @@ launch() {
   [ "$major" -ge 24 ] && quiet='--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
   # shellcheck disable=SC2086 # $quiet and $jvm_options are lists.
   exec "$java" $quiet $jvm_options -XX:+UseSerialGC -Xshare:auto \
-    -Dbalsa.home="$root" -Dbalsa.terminal="$terminal" -Dlogback.configurationFile=io/balsa/examples/logback.xml \
+    -Dbalsa.home="$root" -Dbalsa.terminal="$terminal" -Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml \
     -cp "$dist/lib/*" "$main" "$@"
 }

@@ -16,7 +16,17 @@
   <dependencies>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-testkit</artifactId>
+    </dependency>
+    <!-- Its launchers are tested here. -->
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>examples-quickstart</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

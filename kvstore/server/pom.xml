@@ -123,13 +123,6 @@
       <artifactId>bcpkix-jdk18on</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- For EmbeddedStoreExtension. Only tests load this class, and they bring JUnit. -->
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter-api</artifactId>
-      <scope>provided</scope>
-      <optional>true</optional>
-    </dependency>
     <!-- gRPC's dependency, without jars that contain no code. -->
     <dependency>
       <groupId>com.google.guava</groupId>

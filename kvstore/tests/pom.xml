@@ -19,6 +19,10 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-cli</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-testkit</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

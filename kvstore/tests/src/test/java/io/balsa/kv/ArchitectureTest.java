@@ -62,7 +62,8 @@ final class ArchitectureTest {
           "embedded",
           "daemon",
           "ctl",
-          "executable");
+          "executable",
+          "testkit");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

@@ -9,7 +9,7 @@ import io.balsa.examples.bench.micro.MicroCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
 import io.balsa.examples.bench.recovery.RecoveryCommand;
 import io.balsa.examples.bench.recovery.RestoreCommand;
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 

@@ -3,8 +3,8 @@ package io.balsa.examples.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.FreePorts;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -128,7 +128,7 @@ class BenchProcessIT {
   @Test
   void reportsUnreachableServer() {
     StringWriter output = new StringWriter();
-    int unusedPort = FreePorts.take(1).get(0);
+    int unusedPort = FreePorts.take();
 
     int status =
         Commands.execute(

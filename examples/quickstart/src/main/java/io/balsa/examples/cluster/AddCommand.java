@@ -1,16 +1,14 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.client.EtcdClient;
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Startup;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -48,47 +46,40 @@ final class AddCommand implements Callable<Integer> {
   public Integer call() {
     PrintWriter out = command.commandLine().getOut();
     try (StateFile file = StateFile.lockExisting(dir.path())) {
-      ClusterState state = file.state();
-      ClusterSpec spec = state.spec().withNewMember(freeName(state), dir.path());
-      MemberSpec newMember = spec.members().get(spec.members().size() - 1);
+      Cluster cluster = file.cluster();
+      int port = cluster.members().stream().mapToInt(ClusterMember::clientPort).max().orElseThrow();
+      ClusterMember newMember = cluster.newMember(freeName(file.names()), port + Cluster.PORT_STEP);
+      newMember.addFlags(List.of(ClusterMember.JOIN));
       requireFreePortsAndNoData(newMember);
-      try (EtcdClient client = Membership.connect(state, newMember)) {
-        Member added = Membership.change(out, () -> client.addMember(newMember.peerUrl(), learner));
-        ClusterState grown = new ClusterState(spec, state.processes());
-        file.write(grown);
-        out.printf("added %s with ID %x%n", newMember.name(), added.getID());
-        start(file, grown, newMember);
-        Membership.print(client.members(), out);
-      }
+      EtcdClient client = Membership.connect(cluster, newMember);
+      Member added = Membership.change(out, () -> client.addMember(newMember.peerUrl(), learner));
+      file.save();
+      out.printf("added %s with ID %x%n", newMember.name(), added.getID());
+      file.start(List.of(newMember));
+      Membership.print(client.members(), out);
       return 0;
     }
   }
 
-  private static void start(StateFile file, ClusterState state, MemberSpec newMember) {
-    ProcessRef process = Installation.find().start(state.spec(), newMember);
-    file.write(state.with(newMember, process));
-    Startup.awaitHealthy(newMember, process);
-  }
-
-  private String freeName(ClusterState state) {
+  private String freeName(List<String> taken) {
     String requested = name;
     if (requested == null) {
       return IntStream.iterate(1, i -> i + 1)
           .mapToObj(i -> "n" + i)
-          .filter(free -> state.spec().member(free).isEmpty())
+          .filter(free -> !taken.contains(free))
           .findFirst()
           .orElseThrow();
     }
-    if (!requested.matches("[A-Za-z0-9_-]+") || state.spec().member(requested).isPresent()) {
-      throw new ExampleException("invalid or duplicate member name: " + requested);
+    if (!requested.matches("[A-Za-z0-9_-]+") || taken.contains(requested)) {
+      throw new HarnessException("invalid or duplicate member name: " + requested);
     }
     return requested;
   }
 
-  private static void requireFreePortsAndNoData(MemberSpec newMember) {
+  private static void requireFreePortsAndNoData(ClusterMember newMember) {
     FreePorts.require(newMember.ports(), "stop the programs that use them");
     if (Files.exists(newMember.dataDir())) {
-      throw new ExampleException(
+      throw new HarnessException(
           newMember.dataDir() + " contains data of a former member; delete the directory first");
     }
   }

@@ -1,6 +1,6 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.stream.Stream;

@@ -1,12 +1,11 @@
 package io.balsa.examples.cluster;
 
 import io.balsa.examples.demo.Demo;
-import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.StatusRuntimeException;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
@@ -19,18 +18,17 @@ import picocli.CommandLine.Command;
     },
     mixinStandardHelpOptions = true)
 final class DemoCommand implements Callable<Integer> {
-  private static final int MEMBERS = 3;
 
   @Override
   public Integer call() {
-    Installation home = Installation.find();
-    Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
+    ServerProgram home = ServerProgram.balsa();
+    Narrator narrator = new Narrator(System.out);
     narrator.say("Balsa: a cluster of three server processes");
-    try (LocalCluster cluster = LocalCluster.startTemporary(home, MEMBERS, List.of())) {
-      narrator.step("start", "%s", cluster.spec().describe());
-      try (Demo demo = new Demo(cluster, narrator)) {
-        demo.run();
-      } catch (ExampleException | StatusRuntimeException | IllegalStateException e) {
+    try (Cluster cluster = Cluster.of(home).callTimeout(Demo.CALL_TIMEOUT).start()) {
+      narrator.step("start", "%s", cluster);
+      try {
+        new Demo(cluster, narrator).run();
+      } catch (HarnessException | StatusRuntimeException | IllegalStateException e) {
         // On Ctrl-C, the shutdown hook kills the members and the current call fails. Report this
         // failure as an interruption.
         narrator.failure(

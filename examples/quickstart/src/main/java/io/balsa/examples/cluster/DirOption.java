@@ -1,6 +1,6 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.Installation;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ final class DirOption {
   Path path() {
     Path dir =
         Optional.ofNullable(directory)
-            .orElseGet(() -> Installation.rootDir().resolve(".balsa").resolve("cluster"));
+            .orElseGet(() -> Trees.repository().resolve(".balsa").resolve("cluster"));
     return dir.toAbsolutePath().normalize();
   }
 }

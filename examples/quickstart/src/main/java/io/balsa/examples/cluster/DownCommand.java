@@ -1,8 +1,7 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -30,12 +29,11 @@ final class DownCommand implements Callable<Integer> {
   public Integer call() {
     PrintWriter out = command.commandLine().getOut();
     try (StateFile file = StateFile.lockExisting(dir.path())) {
-      ClusterState state = file.state();
-      List<MemberSpec> running = state.spec().members().stream().filter(state::isRunning).toList();
-      running.forEach(member -> terminate(state, member));
-      running.forEach(member -> out.println(member.name() + " " + end(state, member)));
+      List<ClusterMember> running = file.cluster().running();
+      running.forEach(member -> member.process().terminate());
+      running.forEach(member -> out.println(member.name() + " " + end(member)));
       if (purge) {
-        state.spec().members().forEach(member -> Trees.delete(member.dir()));
+        file.cluster().members().forEach(member -> Trees.delete(member.dir()));
         file.delete();
         out.println("deleted data and logs in " + dir.path());
       } else if (running.isEmpty()) {
@@ -45,19 +43,11 @@ final class DownCommand implements Callable<Integer> {
     }
   }
 
-  private static void terminate(ClusterState state, MemberSpec member) {
-    ProcessRef process = state.lastProcess(member);
-    process.terminate();
-    process.resume(); // A paused process handles SIGTERM only after SIGCONT.
-  }
-
-  private static String end(ClusterState state, MemberSpec member) {
-    ProcessRef process = state.lastProcess(member);
-    if (process.awaitExit(MemberCommand.EXIT_DEADLINE)) {
+  private static String end(ClusterMember member) {
+    if (member.process().awaitExit(ClusterMember.EXIT_DEADLINE)) {
       return "stopped";
     }
-    process.kill();
-    MemberCommand.awaitExit(member, process);
-    return "didn't stop within " + MemberCommand.EXIT_DEADLINE.toSeconds() + " s and was killed";
+    member.kill();
+    return "didn't stop within " + ClusterMember.EXIT_DEADLINE.toSeconds() + " s and was killed";
   }
 }

@@ -1,7 +1,6 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
 /** {@code cluster kill NAME}. */
@@ -9,10 +8,8 @@ import picocli.CommandLine.Command;
 final class KillCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    ProcessRef process = running(state, member);
-    process.kill();
-    awaitExit(member, process);
-    return "killed (pid " + process.pid() + ")";
+  String act(StateFile file, ClusterMember member) {
+    running(member).kill();
+    return "killed (pid " + member.process().pid() + ")";
   }
 }

@@ -1,10 +1,8 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.PrintWriter;
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -13,7 +11,6 @@ import picocli.CommandLine.Spec;
 
 /** The base of commands that act on one member. */
 abstract class MemberCommand implements Callable<Integer> {
-  static final Duration EXIT_DEADLINE = Duration.ofSeconds(15);
 
   @Mixin private DirOption dir = new DirOption();
 
@@ -23,14 +20,18 @@ abstract class MemberCommand implements Callable<Integer> {
   @Spec private CommandSpec command = CommandSpec.create();
 
   /** Runs the command on the member. Returns the outcome, which is printed after the member's name. */
-  abstract String act(StateFile file, ClusterState state, MemberSpec member);
+  abstract String act(StateFile file, ClusterMember member);
 
   @Override
   public Integer call() {
     try (StateFile file = StateFile.lockExisting(dir.path())) {
-      ClusterState state = file.state();
-      MemberSpec member = state.member(name);
-      out().println(member.name() + " " + act(file, state, member));
+      int number = file.names().indexOf(name);
+      if (number < 0) {
+        throw new HarnessException(
+            "no member is named " + name + "; members: " + String.join(", ", file.names()));
+      }
+      ClusterMember member = file.cluster().member(number);
+      out().println(member.name() + " " + act(file, member));
       return 0;
     }
   }
@@ -39,22 +40,10 @@ abstract class MemberCommand implements Callable<Integer> {
     return command.commandLine().getOut();
   }
 
-  static ProcessRef running(ClusterState state, MemberSpec member) {
-    return state
-        .process(member)
-        .filter(ProcessRef::isAlive)
-        .orElseThrow(() -> new ExampleException(member.name() + " isn't running"));
-  }
-
-  static void awaitExit(MemberSpec member, ProcessRef process) {
-    if (!process.awaitExit(EXIT_DEADLINE)) {
-      throw new ExampleException(
-          member.name()
-              + " (pid "
-              + process.pid()
-              + ") didn't exit within "
-              + EXIT_DEADLINE.toSeconds()
-              + " s");
+  static ClusterMember running(ClusterMember member) {
+    if (!member.isRunning()) {
+      throw new HarnessException(member.name() + " isn't running");
     }
+    return member;
   }
 }

@@ -1,21 +1,21 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.client.EtcdClient;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Health;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.StatusRuntimeException;
 import java.io.PrintWriter;
-import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 
 /** Helpers for the commands that change the membership. Stateless. */
 final class Membership {
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   /** The members' refusal of a change while too few of them have been connected for five seconds. */
@@ -27,26 +27,16 @@ final class Membership {
   private Membership() {}
 
   /** Waits for a healthy member and connects to it. Chooses {@code avoided} only if no other member is healthy. */
-  static EtcdClient connect(ClusterState state, MemberSpec avoided) {
-    boolean unused = Await.holds(TIMEOUT, () -> !healthy(state).isEmpty());
-    List<MemberSpec> healthy = healthy(state);
-    MemberSpec target =
-        healthy.stream()
-            .filter(member -> !member.equals(avoided))
-            .findFirst()
-            .or(() -> healthy.stream().findFirst())
-            .orElseThrow(
-                () ->
-                    new ExampleException(
-                        "no member is healthy: start a majority of the members first"));
-    return EtcdClient.connect(new InetSocketAddress(MemberSpec.HOST, target.clientPort()), TIMEOUT);
-  }
-
-  private static List<MemberSpec> healthy(ClusterState state) {
-    return state.spec().members().stream()
-        .filter(state::isRunning)
-        .filter(Health::isHealthy)
-        .toList();
+  static EtcdClient connect(Cluster cluster, ClusterMember avoided) {
+    var unused =
+        Await.holds(TIMEOUT, () -> cluster.members().stream().anyMatch(ClusterMember::isHealthy));
+    return cluster.members().stream()
+        .filter(ClusterMember::isHealthy)
+        .min(Comparator.comparing(avoided::equals))
+        .orElseThrow(
+            () ->
+                new HarnessException("no member is healthy: start a majority of the members first"))
+        .client();
   }
 
   /** Changes the membership. Waits if the members refuse because some of them have just started. */
@@ -72,13 +62,13 @@ final class Membership {
   }
 
   /** Returns the member's entry in the cluster's member list. */
-  static Member find(EtcdClient client, MemberSpec member) {
+  static Member find(EtcdClient client, ClusterMember member) {
     return client.members().stream()
         .filter(known -> known.getPeerURLsList().contains(member.peerUrl()))
         .findFirst()
         .orElseThrow(
             () ->
-                new ExampleException(
+                new HarnessException(
                     "the cluster has no member with peer URL " + member.peerUrl()));
   }
 

@@ -1,7 +1,7 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.client.EtcdClient;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
 /** {@code cluster promote NAME}. */
@@ -12,10 +12,9 @@ import picocli.CommandLine.Command;
 final class PromoteCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    try (EtcdClient client = Membership.connect(state, member)) {
-      Membership.print(client.promoteMember(Membership.find(client, member).getID()), out());
-      return "is a voter now";
-    }
+  String act(StateFile file, ClusterMember member) {
+    EtcdClient client = Membership.connect(file.cluster(), member);
+    Membership.print(client.promoteMember(Membership.find(client, member).getID()), out());
+    return "is a voter now";
   }
 }

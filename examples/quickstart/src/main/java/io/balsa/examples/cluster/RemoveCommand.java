@@ -1,9 +1,9 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.client.EtcdClient;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Trees;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -18,17 +18,15 @@ import picocli.CommandLine.Command;
 final class RemoveCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    try (EtcdClient client = Membership.connect(state, member)) {
-      Member known = Membership.find(client, member);
-      List<Member> remaining = Membership.change(out(), () -> client.removeMember(known.getID()));
-      if (state.isRunning(member)) {
-        awaitExit(member, state.lastProcess(member));
-      }
-      Trees.delete(member.dir());
-      file.write(state.without(member));
-      Membership.print(remaining, out());
-      return "removed; its data is deleted";
-    }
+  String act(StateFile file, ClusterMember member) {
+    EtcdClient client = Membership.connect(file.cluster(), member);
+    Member known = Membership.find(client, member);
+    List<Member> remaining = Membership.change(out(), () -> client.removeMember(known.getID()));
+    member.awaitExit();
+    Trees.delete(member.dir());
+    file.cluster().exclude(member);
+    file.save();
+    Membership.print(remaining, out());
+    return "removed; its data is deleted";
   }
 }

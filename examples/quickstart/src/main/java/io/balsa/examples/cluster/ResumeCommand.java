@@ -1,7 +1,6 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
 /** {@code cluster resume NAME}. */
@@ -12,9 +11,8 @@ import picocli.CommandLine.Command;
 final class ResumeCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    ProcessRef process = running(state, member);
-    process.resume();
-    return "resumed (pid " + process.pid() + ")";
+  String act(StateFile file, ClusterMember member) {
+    running(member).process().resume();
+    return "resumed (pid " + member.process().pid() + ")";
   }
 }

@@ -1,10 +1,8 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Startup;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.HarnessException;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code cluster start NAME}. */
@@ -15,13 +13,11 @@ import picocli.CommandLine.Command;
 final class StartCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    if (state.isRunning(member)) {
-      throw new ExampleException(member.name() + " is already running");
+  String act(StateFile file, ClusterMember member) {
+    if (member.isRunning()) {
+      throw new HarnessException(member.name() + " is already running");
     }
-    ProcessRef process = Installation.find().start(state.spec(), member);
-    file.write(state.with(member, process));
-    Startup.awaitHealthy(member, process);
-    return "started (pid " + process.pid() + ")";
+    file.start(List.of(member));
+    return "started (pid " + member.process().pid() + ")";
   }
 }

@@ -3,11 +3,12 @@ package io.balsa.examples.cluster;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonParseException;
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.ProcessRef;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -15,17 +16,13 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The file that records a cluster's members and processes. A lock file prevents concurrent changes. */
+/** A cluster that outlives the command, and the file that records it. A lock file prevents concurrent changes. */
 final class StateFile implements AutoCloseable {
   private static final String FILE = "cluster.json";
   private static final String LOCK = "cluster.lock";
@@ -35,65 +32,98 @@ final class StateFile implements AutoCloseable {
   /** The content of the file. */
   private record Stored(List<StoredMember> members, List<String> flags) {}
 
-  /** @param started when the member's latest process started; null if there was none */
+  /** @param started when the member's process started; null if it wasn't running */
   private record StoredMember(
-      String name,
-      int clientPort,
-      int peerPort,
-      boolean joins,
-      long pid,
-      @Nullable String started) {}
+      String name, int clientPort, boolean joins, long pid, @Nullable String started) {
+    static StoredMember of(ClusterMember member) {
+      return new StoredMember(
+          member.name(),
+          member.clientPort(),
+          member.command().contains(ClusterMember.JOIN),
+          member.isRunning() ? member.process().pid() : 0,
+          member.isRunning() ? member.process().started().toString() : null);
+    }
+
+    void addTo(Cluster cluster) {
+      ClusterMember member = cluster.newMember(name, clientPort);
+      if (joins) {
+        member.addFlags(List.of(ClusterMember.JOIN));
+      }
+      if (started != null) {
+        member.adopt(new ProcessRef(pid, Instant.parse(started)));
+      }
+    }
+  }
 
   private final Path dir;
   private final FileChannel lock;
+  private final List<String> flags;
+  private final Cluster cluster;
 
-  private StateFile(Path dir, FileChannel lock) {
+  /**
+   * Locks the directory, creating it if necessary. The cluster of a new directory has no members.
+   *
+   * @param newFlags unless empty, these replace the recorded server flags
+   */
+  StateFile(Path dir, List<String> newFlags) {
     this.dir = dir;
-    this.lock = lock;
-  }
-
-  /** Locks the directory, creating it if necessary. */
-  static StateFile lock(Path dir) {
-    return new StateFile(dir, Trees.lock(dir, LOCK, "another command is using " + dir));
+    this.lock = Trees.lock(dir, LOCK, "another command is using " + dir);
+    Stored stored = Files.exists(dir.resolve(FILE)) ? read(dir) : new Stored(List.of(), List.of());
+    this.flags = newFlags.isEmpty() ? stored.flags() : newFlags;
+    this.cluster = attach(dir, new Stored(stored.members(), flags), Membership.TIMEOUT);
   }
 
   /** Locks the directory of an existing cluster. */
   static StateFile lockExisting(Path dir) {
-    require(dir);
-    return lock(dir);
+    var unused = read(dir);
+    return new StateFile(dir, List.of());
   }
 
-  /** @throws ExampleException if there is no cluster in the directory */
-  static ClusterState require(Path dir) {
-    return read(dir)
-        .orElseThrow(
-            () -> new ExampleException("no cluster in " + dir + ": start one with cluster up"));
+  /** Returns an existing cluster without locking it. */
+  static Cluster observe(Path dir, Duration callTimeout) {
+    return attach(dir, read(dir), callTimeout);
   }
 
-  static Optional<ClusterState> read(Path dir) {
+  private static Stored read(Path dir) {
     try {
-      return Optional.of(
-          decode(dir, GSON.fromJson(Files.readString(dir.resolve(FILE)), Stored.class)));
+      return GSON.fromJson(Files.readString(dir.resolve(FILE)), Stored.class);
     } catch (NoSuchFileException e) {
-      return Optional.empty();
+      throw new HarnessException("no cluster in " + dir + ": start one with cluster up", e);
     } catch (IOException | JsonParseException e) {
-      throw new ExampleException("can't read " + dir.resolve(FILE) + ": " + e, e);
+      throw new HarnessException("can't read " + dir.resolve(FILE) + ": " + e, e);
     }
   }
 
-  ClusterState state() {
-    return require(dir);
+  private static Cluster attach(Path dir, Stored stored, Duration callTimeout) {
+    Cluster.Builder builder = Cluster.of(ServerProgram.balsa()).detached().dir(dir).size(0);
+    Cluster cluster = builder.flags(stored.flags()).callTimeout(callTimeout).build();
+    stored.members().stream()
+        .sorted(Comparator.comparing(StoredMember::name))
+        .forEach(member -> member.addTo(cluster));
+    return cluster;
   }
 
-  /** Atomically replaces the file's content. */
-  void write(ClusterState state) {
-    try {
-      Path next = dir.resolve(FILE + ".new");
-      Files.writeString(next, GSON.toJson(encode(state)));
-      Files.move(next, dir.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  Cluster cluster() {
+    return cluster;
+  }
+
+  List<String> names() {
+    return cluster.members().stream().map(ClusterMember::name).toList();
+  }
+
+  /** Starts members and waits until they are healthy. Records each process at once, so that it can be stopped later. */
+  void start(List<ClusterMember> members) {
+    for (ClusterMember member : members) {
+      member.launch();
+      save();
     }
+    cluster.awaitReady(members);
+  }
+
+  /** Atomically records the current members and their processes. */
+  void save() {
+    List<StoredMember> members = cluster.members().stream().map(StoredMember::of).toList();
+    Trees.replace(dir.resolve(FILE), GSON.toJson(new Stored(members, flags)));
   }
 
   /** Deletes the cluster's files, and the directory if it is then empty. */
@@ -111,47 +141,11 @@ final class StateFile implements AutoCloseable {
 
   @Override
   public void close() {
+    cluster.close();
     try {
       lock.close();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  private static Stored encode(ClusterState state) {
-    List<StoredMember> members = new ArrayList<>();
-    for (MemberSpec member : state.spec().members()) {
-      Optional<ProcessRef> process = state.process(member);
-      members.add(
-          new StoredMember(
-              member.name(),
-              member.clientPort(),
-              member.peerPort(),
-              member.joins(),
-              process.map(ProcessRef::pid).orElse(0L),
-              process.map(known -> known.started().toString()).orElse(null)));
-    }
-    return new Stored(members, state.spec().flags());
-  }
-
-  private static ClusterState decode(Path dir, Stored stored) {
-    List<MemberSpec> members = new ArrayList<>();
-    Map<String, ProcessRef> processes = new TreeMap<>();
-    for (StoredMember member : stored.members()) {
-      String name = member.name();
-      members.add(
-          new MemberSpec(
-              name,
-              member.clientPort(),
-              member.peerPort(),
-              dir.resolve(name),
-              member.joins(),
-              false));
-      if (member.started() != null) {
-        processes.put(name, new ProcessRef(member.pid(), Instant.parse(member.started())));
-      }
-    }
-    members.sort(Comparator.comparing(MemberSpec::name));
-    return new ClusterState(new ClusterSpec(members, stored.flags()), processes);
   }
 }

@@ -1,10 +1,9 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.process.Health;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.ProcessRef;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -34,22 +33,19 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    ClusterState state = StateFile.require(dir.path());
     Table table = new Table(HEADINGS);
-    try (ClusterClient clients = new ClusterClient(state.spec().members(), TIMEOUT)) {
+    try (Cluster cluster = StateFile.observe(dir.path(), TIMEOUT)) {
       // Query the members in parallel, so that several paused members cost only one timeout.
-      state.spec().members().parallelStream()
-          .map(member -> row(state, member, clients))
-          .toList()
-          .forEach(table::add);
+      cluster.members().parallelStream().map(StatusCommand::row).toList().forEach(table::add);
     }
     table.print(command.commandLine().getOut(), json);
     return 0;
   }
 
-  private static List<Object> row(ClusterState state, MemberSpec member, ClusterClient clients) {
-    Optional<ProcessRef> process = state.process(member).filter(ProcessRef::isAlive);
-    Optional<StatusResponse> status = process.flatMap(alive -> clients.status(member));
+  private static List<Object> row(ClusterMember member) {
+    Optional<ProcessRef> process =
+        member.isRunning() ? Optional.of(member.process()) : Optional.empty();
+    Optional<StatusResponse> status = member.status();
     return List.of(
         member.name(),
         process.map(ProcessRef::pid),
@@ -58,7 +54,7 @@ final class StatusCommand implements Callable<Integer> {
         status.map(StatusCommand::role),
         status.map(StatusResponse::getRaftTerm),
         status.map(StatusResponse::getRaftIndex),
-        process.isPresent() && Health.isHealthy(member));
+        member.isHealthy());
   }
 
   private static String role(StatusResponse status) {

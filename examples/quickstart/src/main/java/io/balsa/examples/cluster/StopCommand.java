@@ -1,7 +1,6 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
 /** {@code cluster stop NAME}. */
@@ -12,11 +11,8 @@ import picocli.CommandLine.Command;
 final class StopCommand extends MemberCommand {
 
   @Override
-  String act(StateFile file, ClusterState state, MemberSpec member) {
-    ProcessRef process = running(state, member);
-    process.terminate();
-    process.resume(); // A paused process handles SIGTERM only after SIGCONT.
-    awaitExit(member, process);
-    return "stopped (pid " + process.pid() + ")";
+  String act(StateFile file, ClusterMember member) {
+    running(member).stop();
+    return "stopped (pid " + member.process().pid() + ")";
   }
 }

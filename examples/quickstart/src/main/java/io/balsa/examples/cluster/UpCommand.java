@@ -1,18 +1,11 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Startup;
-import java.nio.file.Path;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -66,76 +59,63 @@ final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Installation home = Installation.find();
-    try (StateFile file = StateFile.lock(dir.path())) {
-      Optional<ClusterState> existing = StateFile.read(dir.path());
-      existing.ifPresent(this::requireStopped);
-      ClusterSpec spec = existing.map(this::restart).orElseGet(this::create);
+    try (StateFile file = new StateFile(dir.path(), flags)) {
+      Cluster cluster = file.cluster();
+      requireStopped(cluster);
+      if (cluster.members().isEmpty()) {
+        create(cluster);
+      } else {
+        requireSame(cluster.members());
+      }
       FreePorts.require(
-          spec.members().stream().flatMap(member -> member.ports().stream()).toList(),
+          cluster.members().stream().flatMap(member -> member.ports().stream()).toList(),
           "choose another --base-port");
-      ClusterState state = start(file, spec, home);
-      print(state);
+      try {
+        file.start(cluster.members());
+      } catch (HarnessException e) {
+        cluster.kill(cluster.running());
+        throw e;
+      }
+      print(cluster);
       return 0;
     }
   }
 
-  /** Starts all members. Records each process immediately, so that {@code cluster down} can stop it later. */
-  private ClusterState start(StateFile file, ClusterSpec spec, Installation home) {
-    ClusterState state = new ClusterState(spec, Map.of());
-    for (MemberSpec member : spec.members()) {
-      state = state.with(member, home.start(spec, member));
-      file.write(state);
-    }
-    try {
-      Map<MemberSpec, ProcessRef> processes = new LinkedHashMap<>();
-      for (MemberSpec member : spec.members()) {
-        processes.put(member, state.lastProcess(member));
-      }
-      Startup.awaitHealthy(processes);
-    } catch (ExampleException e) {
-      state.processes().values().forEach(ProcessRef::kill);
-      throw e;
-    }
-    return state;
-  }
-
-  private void requireStopped(ClusterState state) {
-    if (state.isAnyRunning()) {
-      throw new ExampleException(
+  private void requireStopped(Cluster cluster) {
+    if (!cluster.running().isEmpty()) {
+      throw new HarnessException(
           "a cluster is already running in " + dir.path() + ": stop it with cluster down first");
     }
   }
 
-  /** Returns the configuration of the stopped cluster. Its members keep their names and ports. */
-  private ClusterSpec restart(ClusterState state) {
-    List<MemberSpec> members = state.spec().members();
+  /** The members of a stopped cluster keep their names and ports. */
+  private void requireSame(List<ClusterMember> members) {
     boolean differs =
         (count != null && count != members.size())
             || (basePort != null && basePort != members.get(0).clientPort());
     if (differs) {
-      throw new ExampleException(
+      throw new HarnessException(
           String.format(
               "%s has a cluster of %d members with base port %d: delete it with cluster down --purge first",
               dir.path(), members.size(), members.get(0).clientPort()));
     }
-    return new ClusterSpec(members, flags.isEmpty() ? state.spec().flags() : flags);
   }
 
-  private ClusterSpec create() {
+  private void create(Cluster cluster) {
     int members = count == null ? MEMBERS : count;
     if (members < 1 || members > MEMBERS_MAX) {
-      throw new ExampleException("N must be 1 to " + MEMBERS_MAX + ", not " + members);
+      throw new HarnessException("N must be 1 to " + MEMBERS_MAX + ", not " + members);
     }
     int port = basePort == null ? BASE_PORT : basePort;
-    Path path = dir.path();
-    return ClusterSpec.numbered(path, members, port, flags);
+    for (int i = 0; i < members; i++) {
+      cluster.newMember("n" + (i + 1), port + i * Cluster.PORT_STEP);
+    }
   }
 
-  private void print(ClusterState state) {
+  private void print(Cluster cluster) {
     Table table = new Table(List.of("name", "pid", "endpoint", "log"));
-    for (MemberSpec member : state.spec().members()) {
-      long pid = state.lastProcess(member).pid();
+    for (ClusterMember member : cluster.members()) {
+      long pid = member.process().pid();
       table.add(List.of(member.name(), pid, member.endpoint(), member.logFile().toString()));
     }
     table.print(command.commandLine().getOut(), json);

@@ -1,6 +1,6 @@
 package io.balsa.examples.counter;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.StorageException;
 import java.nio.file.Path;
@@ -53,14 +53,14 @@ public final class CounterExample implements Callable<Integer> {
     try {
       if (name.isEmpty()) {
         if (certificates != null) {
-          throw new ExampleException("--certificates needs the NAME of a node");
+          throw new HarnessException("--certificates needs the NAME of a node");
         }
         new CounterTour(System.out).run();
       } else {
         new CounterNode(System.out).run(name, Optional.ofNullable(certificates));
       }
       return 0;
-    } catch (ExampleException | InvalidConfigException | StorageException e) {
+    } catch (HarnessException | InvalidConfigException | StorageException e) {
       System.err.println("counter: " + e.getMessage());
       return 1;
     }

@@ -1,10 +1,10 @@
 package io.balsa.examples.counter;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
 import io.balsa.examples.readme.EmbeddingExample;
 import io.balsa.examples.readme.EmbeddingExample.Counter;
 import io.balsa.examples.readme.TlsExample;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -39,10 +39,10 @@ final class CounterNode {
   /** @param certificates the directory with the certificates; empty for connections without TLS */
   void run(String name, Optional<Path> certificates) {
     if (ADDRESSES.keySet().stream().noneMatch(id -> id.value().equals(name))) {
-      throw new ExampleException("unknown node " + name + "; nodes: " + ADDRESSES.keySet());
+      throw new HarnessException("unknown node " + name + "; nodes: " + ADDRESSES.keySet());
     }
     NodeId self = NodeId.of(name);
-    Path data = Installation.rootDir().resolve(".balsa/counter").resolve(name);
+    Path data = Trees.repository().resolve(".balsa/counter").resolve(name);
     Counter counter = new Counter();
     RaftNode<Long> node =
         certificates

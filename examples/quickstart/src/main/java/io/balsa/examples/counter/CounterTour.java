@@ -1,11 +1,11 @@
 package io.balsa.examples.counter;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Trees;
 import io.balsa.examples.readme.EmbeddingExample;
 import io.balsa.examples.readme.EmbeddingExample.Counter;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;
@@ -101,7 +101,7 @@ final class CounterTour {
         return;
       }
       if (outcome instanceof Outcome.Unknown<Long> || attempt == ATTEMPTS_MAX) {
-        throw new ExampleException(self + " failed to add " + amount + ": " + outcome);
+        throw new HarnessException(self + " failed to add " + amount + ": " + outcome);
       }
       awaitAgreement();
     }
@@ -113,7 +113,7 @@ final class CounterTour {
         (self, one) -> {
           long read = EmbeddingExample.read(one.node(), one.counter());
           if (read != value) {
-            throw new ExampleException(self + " read " + read + ", expected " + value);
+            throw new HarnessException(self + " read " + read + ", expected " + value);
           }
         });
     out.println("all nodes read " + value);
@@ -124,7 +124,7 @@ final class CounterTour {
     if (!Await.holds(LEADER_DEADLINE, () -> leaders().size() == 1)) {
       List<String> statuses =
           running.values().stream().map(one -> "" + one.node().status()).toList();
-      throw new ExampleException(
+      throw new HarnessException(
           "the nodes didn't agree on a leader: " + String.join(", ", statuses));
     }
     return leaders().stream().findFirst().orElseGet(this::awaitAgreement);

@@ -1,19 +1,19 @@
 package io.balsa.examples.demo;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.client.Contents;
-import io.balsa.examples.client.EtcdClient;
-import io.balsa.examples.client.WatchFeed;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.testkit.client.Contents;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.client.WatchFeed;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.WriteLoad;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -21,30 +21,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** The steps of {@code cluster demo}. Each step checks its results, and the first wrong result ends the demo. */
-public final class Demo implements AutoCloseable {
+public final class Demo {
   /** The timeouts are long enough for a very busy machine. */
-  private static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
+  public static final Duration CALL_TIMEOUT = Duration.ofMinutes(1);
 
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final Duration LEASE_TTL = Duration.ofSeconds(2);
   private static final int WRITES_WITHOUT_LEADER = 100;
+  private static final int PROBES_MAX = 1_000;
+  private static final Duration PROBE_PERIOD = Duration.ofMillis(5);
 
-  private final LocalCluster cluster;
+  private final Cluster cluster;
   private final Narrator narrator;
-  private final ClusterClient clients;
 
   /** All acknowledged writes. At the end, every member must have this data. */
   private final Map<String, String> acknowledged = new TreeMap<>();
 
-  public Demo(LocalCluster cluster, Narrator narrator) {
+  public Demo(Cluster cluster, Narrator narrator) {
     this.cluster = cluster;
     this.narrator = narrator;
-    this.clients = new ClusterClient(cluster.members(), CALL_TIMEOUT);
   }
 
   public void run() {
@@ -53,23 +54,20 @@ public final class Demo implements AutoCloseable {
     compareAndPut();
     watch();
     lease();
-    MemberSpec killed = killLeader();
+    ClusterMember killed = killLeader();
     restart(killed);
     compareMembers();
-  }
-
-  @Override
-  public void close() {
-    clients.close();
   }
 
   private void putAndGet() {
     put(client(0), "fruit/apple", "green");
     long revision = get(client(0), "fruit/apple").orElseThrow().getModRevision();
-    narrator.step("put", "fruit/apple = green through %s, revision %d", member(0).name(), revision);
+    narrator.step(
+        "put", "fruit/apple = green through %s, revision %d", cluster.member(0).name(), revision);
     KeyValue apple = get(client(1), "fruit/apple").orElseThrow();
     expect("fruit/apple", "green", text(apple.getValue()));
-    narrator.step("get", "fruit/apple = %s through %s", text(apple.getValue()), member(1).name());
+    narrator.step(
+        "get", "fruit/apple = %s through %s", text(apple.getValue()), cluster.member(1).name());
   }
 
   private void prefix() {
@@ -106,7 +104,9 @@ public final class Demo implements AutoCloseable {
   private void watch() {
     try (WatchFeed feed = client(2).watchPrefix("fruit/")) {
       narrator.step(
-          "watch", "fruit/ through %s, while the other members receive writes", member(2).name());
+          "watch",
+          "fruit/ through %s, while the other members receive writes",
+          cluster.member(2).name());
       put(client(0), "fruit/apple", "brown");
       put(client(1), "fruit/date", "black");
       expectEvent(feed.next(CALL_TIMEOUT), "PUT fruit/apple brown, was red");
@@ -133,16 +133,17 @@ public final class Demo implements AutoCloseable {
   }
 
   /** Kills the leader and measures the time to the first acknowledged write. Returns the killed member. */
-  private MemberSpec killLeader() {
-    MemberSpec leader = narrateLeader();
-    long pid = cluster.process(leader).pid();
+  private ClusterMember killLeader() {
+    ClusterMember leader = narrateLeader();
+    long pid = leader.process().pid();
     List<EtcdClient> others =
-        cluster.members().stream().filter(member -> member != leader).map(clients::to).toList();
+        cluster.members().stream()
+            .filter(member -> member != leader)
+            .map(ClusterMember::client)
+            .toList();
     long killedAt = System.nanoTime();
-    cluster.process(leader).kill();
-    WriteProbe.Acknowledged first = new WriteProbe(others).firstAcknowledged();
-    acknowledged.put(first.key(), first.value());
-    long gap = TimeUnit.NANOSECONDS.toMillis(first.nanoTime() - killedAt);
+    leader.process().kill();
+    long gap = TimeUnit.NANOSECONDS.toMillis(firstWriteAfter(killedAt, others) - killedAt);
     narrator.highlight(
         "kill -9", "%s (pid %d): first write acknowledged after %,d ms", leader.name(), pid, gap);
 
@@ -154,15 +155,31 @@ public final class Demo implements AutoCloseable {
     return leader;
   }
 
-  private void restart(MemberSpec member) {
-    Await.until("the killed process is gone", DEADLINE, () -> !cluster.process(member).isAlive());
-    cluster.launch(member);
-    cluster.awaitHealthy(member);
-    clients.awaitConnected(member);
+  /** Writes to the members in turn, and returns the {@link System#nanoTime} of the first acknowledgement. */
+  private long firstWriteAfter(long nanoTime, List<EtcdClient> members) {
+    Map<String, String> written = new ConcurrentHashMap<>();
+    WriteLoad.Write probe =
+        (writer, number) -> {
+          String key = String.format("failover/%05d", number);
+          String value = "written during failover";
+          members.get(number % members.size()).put(key, value);
+          written.put(key, value);
+        };
+    try (WriteLoad load = WriteLoad.openLoop(PROBES_MAX, PROBE_PERIOD, probe)) {
+      long first = load.awaitAcknowledged(nanoTime, DEADLINE).end();
+      acknowledged.putAll(written);
+      return first;
+    }
+  }
+
+  private void restart(ClusterMember member) {
+    member.awaitExit();
+    member.start();
     narrator.step("restart", "%s is healthy again", member.name());
 
-    Contents everything = clients.to(clients.awaitLeader()).contents(false);
-    Contents own = clients.awaitContents(member, everything.revision());
+    Contents everything = cluster.awaitLeader().client().contents(false);
+    member.awaitRevision(everything.revision());
+    Contents own = member.client().contents(true, everything.revision());
     expect(member.name() + "'s keys", everything.kvs(), own.kvs());
     Map<String, String> values =
         own.kvs().stream()
@@ -178,16 +195,17 @@ public final class Demo implements AutoCloseable {
 
   private void compareMembers() {
     Contents reference = client(0).contents(false);
-    for (MemberSpec member : cluster.members()) {
-      Contents own = clients.awaitContents(member, reference.revision());
+    for (ClusterMember member : cluster.members()) {
+      member.awaitRevision(reference.revision());
+      Contents own = member.client().contents(true, reference.revision());
       expect("the data of " + member.name(), reference, own);
     }
     narrator.step("check", "all members have identical data");
   }
 
-  private MemberSpec narrateLeader() {
-    MemberSpec leader = clients.awaitLeader();
-    long term = clients.to(leader).status().getRaftTerm();
+  private ClusterMember narrateLeader() {
+    ClusterMember leader = cluster.awaitLeader();
+    long term = leader.client().status().getRaftTerm();
     narrator.step("leader", "%s is the leader in term %d", leader.name(), term);
     return leader;
   }
@@ -212,18 +230,14 @@ public final class Demo implements AutoCloseable {
         if (e.getStatus().getCode() != Status.Code.UNAVAILABLE || isLate) {
           throw e;
         }
-        MemberSpec leader = clients.awaitLeader();
+        ClusterMember leader = cluster.awaitLeader();
         narrator.step("retry", "%s; %s leads now", e.getStatus().getDescription(), leader.name());
       }
     }
   }
 
   private EtcdClient client(int index) {
-    return clients.to(member(index));
-  }
-
-  private MemberSpec member(int index) {
-    return cluster.members().get(index);
+    return cluster.member(index).client();
   }
 
   private void expectEvent(Event event, String expected) {
@@ -244,7 +258,7 @@ public final class Demo implements AutoCloseable {
 
   private static void expect(String subject, Object expected, Object actual) {
     if (!expected.equals(actual)) {
-      throw new ExampleException(subject + ": expected " + expected + " but got " + actual);
+      throw new HarnessException(subject + ": expected " + expected + " but got " + actual);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.Await;
+import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -8,7 +8,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 
 /** An HTTP client of the API server and the other programs of a control plane. Thread-safe. */
@@ -49,15 +48,17 @@ final class ApiClient {
     }
   }
 
-  /** Changes an object by a merge patch. Returns the HTTP status. */
-  CompletableFuture<Integer> patch(String path, String json, Duration timeout) {
+  /** Changes an object by a merge patch. Throws unless the API server confirms it. */
+  void patch(String path, String json, Duration timeout) throws IOException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(server + path))
             .timeout(timeout)
             .header("Content-Type", "application/merge-patch+json")
             .method("PATCH", HttpRequest.BodyPublishers.ofString(json))
             .build();
-    return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
-        .thenApply(HttpResponse::statusCode);
+    var response = Await.result(() -> http.send(request, HttpResponse.BodyHandlers.discarding()));
+    if (response.statusCode() != 200) {
+      throw new IOException("HTTP " + response.statusCode());
+    }
   }
 }

@@ -1,10 +1,8 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Launcher;
-import io.balsa.examples.process.LogTail;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Programs;
+import io.balsa.kv.testkit.process.ProcessRef;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Startup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,9 +17,7 @@ import java.util.function.BooleanSupplier;
  */
 final class BackgroundProgram {
   private static final Duration RESTART_DELAY = Duration.ofSeconds(1);
-  private static final Duration READY_DEADLINE = Duration.ofMinutes(5);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
-  private static final long REPORT_MILLIS = 10_000;
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(20);
 
   private final String name;
@@ -37,7 +33,7 @@ final class BackgroundProgram {
     this.name = name;
     this.command = command;
     this.log = log;
-    this.process = Launcher.start(log, command, Map.of());
+    this.process = Programs.start(log, command, Map.of());
   }
 
   /** Starts the program and returns before it is ready. */
@@ -64,27 +60,8 @@ final class BackgroundProgram {
 
   /** Waits until the program is ready. Fails if it exits. Prints the last line of its log every ten seconds. */
   void awaitReady(BooleanSupplier ready) {
-    long start = System.nanoTime();
-    long reportAfter = REPORT_MILLIS;
-    while (!ready.getAsBoolean()) {
-      if (process().awaitExit(CHECK_INTERVAL)) {
-        throw new ExampleException(name + " exited" + LogTail.print(name, log));
-      }
-      long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-      if (millis > READY_DEADLINE.toMillis()) {
-        throw new ExampleException(
-            name
-                + " wasn't ready within "
-                + READY_DEADLINE.toMinutes()
-                + " minutes"
-                + LogTail.print(name, log));
-      }
-      if (millis > reportAfter) {
-        System.err.printf(
-            "waiting for %s (%d s): %s%n", name, millis / 1000, LogTail.latestMessage(log));
-        reportAfter += REPORT_MILLIS;
-      }
-    }
+    BooleanSupplier paced = () -> !process().awaitExit(CHECK_INTERVAL) && ready.getAsBoolean();
+    Startup.await(List.of(new Startup(name, log, process(), paced)), Startup.PATIENCE);
   }
 
   /** From now on, starts the program again a second after it has exited. */
@@ -102,7 +79,7 @@ final class BackgroundProgram {
       return;
     }
     System.err.printf("%s exited with code %d; starting it again%n", name, process.exitValue());
-    process = Launcher.start(log, command, Map.of());
+    process = Programs.start(log, command, Map.of());
     restarts++;
     supervise();
   }
@@ -116,7 +93,6 @@ final class BackgroundProgram {
   void terminate() {
     release();
     process().terminate();
-    process().resume(); // A paused process handles SIGTERM only after SIGCONT.
   }
 
   /** Waits until the terminated program has exited. Kills it if it takes too long. */

@@ -1,59 +1,34 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.kubernetes.Authority.Identity;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The command lines of all programs, with the files that they need. Immutable. */
+/** The command lines of Kubernetes' programs, with the files that they need. Immutable. */
 final class CommandLines {
   private final ControlPlaneSpec spec;
   private final KubernetesPrograms programs;
-  private final Path server;
   private final ControlPlaneKeys keys;
 
-  /** @param server the executable of the store's members, which must accept etcd's flags */
-  CommandLines(
-      ControlPlaneSpec spec, KubernetesPrograms programs, Path server, ControlPlaneKeys keys) {
+  CommandLines(ControlPlaneSpec spec, KubernetesPrograms programs, ControlPlaneKeys keys) {
     this.spec = spec;
     this.programs = programs;
-    this.server = server;
     this.keys = keys;
   }
 
-  List<String> member(MemberSpec member) {
-    Identity own = keys.member();
-    List<String> flags =
-        List.of(
-            "--listen-metrics-urls=" + ControlPlaneSpec.metricsUrl(member),
-            "--watch-progress-notify-interval=5s", // as in clusters of kubeadm
-            "--auto-compaction-mode=periodic",
-            "--auto-compaction-retention=5m",
-            "--cert-file=" + own.certificate(),
-            "--key-file=" + own.key(),
-            "--client-cert-auth",
-            "--trusted-ca-file=" + keys.storeAuthority().certificate(),
-            "--peer-cert-file=" + own.certificate(),
-            "--peer-key-file=" + own.key(),
-            "--peer-client-cert-auth",
-            "--peer-trusted-ca-file=" + keys.storeAuthority().certificate(),
-            "--peer-cert-allowed-cn=" + ControlPlaneKeys.MEMBER);
-    return spec.store().withTls(flags).command(server, member);
-  }
-
-  /** @param store the configuration whose members the API server uses */
-  List<String> apiServer(ControlPlaneSpec store) {
+  List<String> apiServer(Cluster store) {
     List<String> command = new ArrayList<>();
     command.add(programs.get(KubernetesPrograms.API_SERVER).toString());
-    command.add("--etcd-servers=" + store.store().clientUrls());
+    command.add("--etcd-servers=" + store.clientUrls());
     command.add("--etcd-cafile=" + keys.storeAuthority().certificate());
     command.add("--etcd-certfile=" + keys.storeClient().certificate());
     command.add("--etcd-keyfile=" + keys.storeClient().key());
     // Only the store's user root may compact the history, so the members do it themselves.
     command.add("--etcd-compaction-interval=0");
-    command.add("--bind-address=" + MemberSpec.HOST);
-    command.add("--advertise-address=" + MemberSpec.HOST);
+    command.add("--bind-address=" + FreePorts.HOST);
+    command.add("--advertise-address=" + FreePorts.HOST);
     // The endpoints of the service "kubernetes" can't be on the loopback interface.
     command.add("--endpoint-reconciler-type=none");
     command.addAll(serving(spec.port()));
@@ -76,7 +51,7 @@ final class CommandLines {
     command.add("--root-ca-file=" + keys.authority().certificate());
     command.add("--service-account-private-key-file=" + keys.serviceAccounts().key());
     command.add("--cluster-signing-cert-file=" + keys.authority().certificate());
-    command.add("--cluster-signing-key-file=" + keys.authority().key());
+    command.add("--cluster-signing-key-file=" + keys.authority().identity().key());
     return command;
   }
 
@@ -89,7 +64,7 @@ final class CommandLines {
 
   private List<String> controller(Path kubeconfig, int port) {
     List<String> flags = new ArrayList<>(serving(port));
-    flags.add("--bind-address=" + MemberSpec.HOST);
+    flags.add("--bind-address=" + FreePorts.HOST);
     flags.add("--kubeconfig=" + kubeconfig);
     flags.add("--authentication-kubeconfig=" + kubeconfig);
     flags.add("--authorization-kubeconfig=" + kubeconfig);
@@ -108,6 +83,6 @@ final class CommandLines {
         programs.get(KubernetesPrograms.KWOK).toString(),
         "--kubeconfig=" + spec.kubeconfig(),
         "--manage-all-nodes",
-        "--server-address=" + MemberSpec.HOST + ":" + spec.kwokPort());
+        "--server-address=" + FreePorts.HOST + ":" + spec.kwokPort());
   }
 }

@@ -1,12 +1,12 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.ExitHook;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,6 +27,7 @@ final class ControlPlane implements AutoCloseable {
   private final KubernetesPrograms programs;
   private final CommandLines commands;
   private final ControlPlaneKeys keys;
+  private final Cluster store;
   private final ApiClient api;
   private final Kubectl kubectl;
   private final ExitHook exitHook = new ExitHook("stop-control-plane", this::stopAll);
@@ -36,29 +37,29 @@ final class ControlPlane implements AutoCloseable {
 
   private boolean closed; // guarded by this
 
-  private ControlPlane(ControlPlaneSpec spec, KubernetesPrograms programs, Installation home) {
+  private ControlPlane(ControlPlaneSpec spec, KubernetesPrograms programs, ServerProgram home) {
     this.spec = spec;
     this.programs = programs;
     this.keys = ControlPlaneKeys.create(spec);
-    this.commands = new CommandLines(spec, programs, home.server(), keys);
+    this.commands = new CommandLines(spec, programs, keys);
+    this.store = spec.store(home, keys);
     this.api = new ApiClient(localUrl(spec.port()), keys.authority().forHttp(keys.admin()));
     this.kubectl = new Kubectl(programs.get(KubernetesPrograms.KUBECTL), spec);
   }
 
   private static String localUrl(int port) {
-    return "https://" + MemberSpec.HOST + ":" + port;
+    return "https://" + FreePorts.HOST + ":" + port;
   }
 
   /** Starts all programs and waits until they are ready. Uses the data of an earlier run in the same directory. */
   static ControlPlane start(
-      ControlPlaneSpec spec, KubernetesPrograms programs, Installation home, Narrator narrator) {
+      ControlPlaneSpec spec, KubernetesPrograms programs, ServerProgram home, Narrator narrator) {
     if (spec.nodes() > 0) {
       programs.get(KubernetesPrograms.KWOK); // Fails if it isn't installed.
     }
     requireFreePorts(spec);
-    Trees.create(spec.storeDir());
-    requireSameStore(spec);
     ControlPlane plane = new ControlPlane(spec, programs, home);
+    plane.requireSameStore();
     plane.exitHook.register();
     try {
       plane.startStore(narrator);
@@ -77,13 +78,13 @@ final class ControlPlane implements AutoCloseable {
   }
 
   /** The members of a store keep their ports, because they know each other's addresses. */
-  private static void requireSameStore(ControlPlaneSpec spec) {
+  private void requireSameStore() {
     Path record = spec.storeDir().resolve("members");
     try {
       if (Files.notExists(record)) {
-        Files.writeString(record, spec.store().initialCluster());
-      } else if (!Files.readString(record).equals(spec.store().initialCluster())) {
-        throw new ExampleException(
+        Files.writeString(record, store.initialCluster());
+      } else if (!Files.readString(record).equals(store.initialCluster())) {
+        throw new HarnessException(
             String.format(
                 "%s contains the data of a store with the members %s: use the same --members and"
                     + " --port again, or delete the data with --fresh",
@@ -95,20 +96,18 @@ final class ControlPlane implements AutoCloseable {
   }
 
   private void startStore(Narrator narrator) {
-    startMembers(spec, commands, newGroup());
-    StoreUsers.create(
-        spec.store().members().get(0), keys.storeAuthority().forGrpc(keys.storeRoot()));
-    narrator.step("store", "%s", spec.store().describe());
+    startMembers(store, newGroup());
+    StoreUsers.create(store.members().get(0), keys.storeAuthority().forGrpc(keys.storeRoot()));
+    narrator.step("store", "%s", store);
   }
 
-  private List<BackgroundProgram> startMembers(
-      ControlPlaneSpec store, CommandLines lines, List<BackgroundProgram> group) {
-    for (MemberSpec member : store.store().members()) {
-      Trees.create(member.dir());
-      launch(group, member.name(), lines.member(member), member.logFile());
+  private List<BackgroundProgram> startMembers(Cluster store, List<BackgroundProgram> group) {
+    for (ClusterMember member : store.members()) {
+      String metrics = "--listen-metrics-urls=" + ControlPlaneSpec.metricsUrl(member);
+      launch(group, member.name(), member.command(metrics), member.logFile());
     }
     for (int i = 0; i < group.size(); i++) {
-      MemberSpec member = store.store().members().get(i);
+      ClusterMember member = store.members().get(i);
       group.get(i).awaitReady(() -> isHealthy(member));
     }
     return group;
@@ -117,20 +116,17 @@ final class ControlPlane implements AutoCloseable {
   /**
    * Starts the members of another store, whose data directories exist, and waits until they are healthy. The API server
    * doesn't use them yet.
-   *
-   * @param store a configuration in another directory and with other ports, whose other settings aren't used
    */
-  void startOtherStore(ControlPlaneSpec store, Installation server) {
+  void startOtherStore(Cluster store) {
     List<BackgroundProgram> group = new ArrayList<>();
     synchronized (this) {
       groups.add(0, group); // The API server, which will depend on it, is stopped first.
     }
-    startMembers(store, new CommandLines(store, programs, server.server(), keys), group)
-        .forEach(BackgroundProgram::supervise);
+    startMembers(store, group).forEach(BackgroundProgram::supervise);
   }
 
   /** Stops the API server, runs the action, and starts the API server again with the members of the given store. */
-  void restartApiServer(ControlPlaneSpec store, Runnable whileStopped) {
+  void restartApiServer(Cluster store, Runnable whileStopped) {
     BackgroundProgram old = program(KubernetesPrograms.API_SERVER);
     old.terminate();
     old.awaitExit();
@@ -154,7 +150,7 @@ final class ControlPlane implements AutoCloseable {
   }
 
   private void startKubernetes(Narrator narrator) {
-    awaitApi(start(KubernetesPrograms.API_SERVER, commands.apiServer(spec), newGroup()));
+    awaitApi(start(KubernetesPrograms.API_SERVER, commands.apiServer(store), newGroup()));
     narrator.step("API", "%s on %s", KubernetesPrograms.API_SERVER, localUrl(spec.port()));
     List<BackgroundProgram> controllers = newGroup();
     var manager =
@@ -171,7 +167,7 @@ final class ControlPlane implements AutoCloseable {
     }
     start(KubernetesPrograms.KWOK, commands.kwok(), newGroup())
         .awaitReady(
-            () -> api.isOk("http://" + MemberSpec.HOST + ":" + spec.kwokPort() + "/healthz"));
+            () -> api.isOk("http://" + FreePorts.HOST + ":" + spec.kwokPort() + "/healthz"));
     kubectl.apply(
         IntStream.rangeClosed(1, spec.nodes())
             .mapToObj(
@@ -203,7 +199,7 @@ final class ControlPlane implements AutoCloseable {
   private synchronized BackgroundProgram launch(
       List<BackgroundProgram> group, String name, List<String> command, Path log) {
     if (closed) {
-      throw new ExampleException("interrupted");
+      throw new HarnessException("interrupted");
     }
     BackgroundProgram program = BackgroundProgram.start(name, command, log);
     group.add(program);
@@ -212,6 +208,10 @@ final class ControlPlane implements AutoCloseable {
 
   ControlPlaneSpec spec() {
     return spec;
+  }
+
+  Cluster store() {
+    return store;
   }
 
   ApiClient api() {
@@ -239,13 +239,13 @@ final class ControlPlane implements AutoCloseable {
   }
 
   /** Returns whether the member can serve requests. */
-  boolean isHealthy(MemberSpec member) {
+  boolean isHealthy(ClusterMember member) {
     return api.isOk(ControlPlaneSpec.metricsUrl(member) + "/health");
   }
 
   /** Returns the leader of the store, if a member reports to be it. */
-  Optional<MemberSpec> storeLeader() {
-    return spec.store().members().stream()
+  Optional<ClusterMember> storeLeader() {
+    return store.members().stream()
         .filter(
             member ->
                 api.get(ControlPlaneSpec.metricsUrl(member) + "/metrics")

@@ -1,7 +1,9 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.kubernetes.Authority.Identity;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
+import io.balsa.kv.testkit.cluster.CertificateAuthority.Identity;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -11,46 +13,43 @@ import java.util.Base64;
  * can't connect to it. Immutable.
  */
 record ControlPlaneKeys(
-    Authority storeAuthority,
-    Identity member,
+    CertificateAuthority storeAuthority,
     Identity storeRoot,
     Identity storeClient,
-    Authority authority,
+    CertificateAuthority authority,
     Identity server,
     Identity serviceAccounts,
     Identity admin,
     Path controllerManager,
     Path scheduler) {
 
-  /** The common name in the members' certificates. */
-  static final String MEMBER = "member";
-
   /** Creates new keys for all programs. */
   static ControlPlaneKeys create(ControlPlaneSpec spec) {
-    Authority store = Authority.create(spec.keysDir().resolve("store"), "store-ca");
-    Authority authority = Authority.create(spec.keysDir(), "kubernetes-ca");
+    CertificateAuthority store =
+        new CertificateAuthority(spec.keysDir().resolve("store"), "store-ca");
+    CertificateAuthority authority = new CertificateAuthority(spec.keysDir(), "kubernetes-ca");
     Identity admin = authority.issue("admin", "O=system:masters,CN=kubernetes-admin");
     writeKubeconfig(spec.kubeconfig(), spec, authority, admin);
     return new ControlPlaneKeys(
         store,
-        store.issue(MEMBER, "CN=" + MEMBER),
-        store.issue(StoreUsers.ROOT, "CN=" + StoreUsers.ROOT),
-        store.issue(StoreUsers.API_SERVER, "CN=" + StoreUsers.API_SERVER),
+        store.issue(StoreUsers.ROOT),
+        store.issue(StoreUsers.API_SERVER),
         authority,
         authority.issue("server", "CN=control-plane"),
-        authority.issue("service-accounts", "CN=service-accounts"),
+        authority.issue("service-accounts"),
         admin,
         controller(KubernetesPrograms.CONTROLLER_MANAGER, spec, authority),
         controller(KubernetesPrograms.SCHEDULER, spec, authority));
   }
 
-  private static Path controller(String name, ControlPlaneSpec spec, Authority authority) {
+  private static Path controller(
+      String name, ControlPlaneSpec spec, CertificateAuthority authority) {
     Identity identity = authority.issue(name, "CN=system:" + name);
     return writeKubeconfig(spec.keysDir().resolve(name + ".kubeconfig"), spec, authority, identity);
   }
 
   private static Path writeKubeconfig(
-      Path file, ControlPlaneSpec spec, Authority authority, Identity user) {
+      Path file, ControlPlaneSpec spec, CertificateAuthority authority, Identity user) {
     String text =
         """
         apiVersion: v1
@@ -72,13 +71,13 @@ record ControlPlaneKeys(
             user: user
         current-context: balsa
         """;
-    return Authority.writePrivate(
+    return Trees.replace(
         file,
         String.format(
             text,
-            MemberSpec.HOST,
+            FreePorts.HOST,
             spec.port(),
-            base64(authority.certificatePem()),
+            base64(authority.identity().bundle().getCertificatePEM()),
             base64(user.bundle().getCertificatePathPEM()),
             base64(user.bundle().getPrivateKeyPEM())));
   }

@@ -1,8 +1,10 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.MutualTls;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,6 +22,11 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
   static final int MEMBERS = 3;
 
   private static final int STORE_OFFSET = 10;
+  private static final List<String> STORE_FLAGS =
+      List.of(
+          "--watch-progress-notify-interval=5s", // as in clusters of kubeadm
+          "--auto-compaction-mode=periodic",
+          "--auto-compaction-retention=5m");
 
   ControlPlaneSpec {
     apiServerFlags = List.copyOf(apiServerFlags);
@@ -27,19 +34,18 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
 
   /** Returns a configuration with three members on ports that are currently free. */
   static ControlPlaneSpec onFreePorts(Path dir, int nodes, List<String> apiServerFlags) {
-    while (true) {
-      int port = FreePorts.take(1).get(0);
-      ControlPlaneSpec spec = new ControlPlaneSpec(dir, port, MEMBERS, nodes, apiServerFlags);
-      if (spec.ports().stream().allMatch(FreePorts::isFree)) {
-        return spec;
-      }
-    }
+    int port = FreePorts.take(STORE_OFFSET + MEMBERS * Cluster.PORT_STEP).get(0);
+    return new ControlPlaneSpec(dir, port, MEMBERS, nodes, apiServerFlags);
   }
 
-  /** Returns the store, whose client ports are 10 apart. It needs the flags for its certificates. */
-  ClusterSpec store() {
-    return ClusterSpec.numbered(storeDir(), members, port + STORE_OFFSET, List.of())
-        .withTls(List.of());
+  /** Issues the certificates of the store, and returns it. The control plane supervises its processes. */
+  Cluster store(ServerProgram server, ControlPlaneKeys keys) {
+    MutualTls tls = new MutualTls(keys.storeAuthority(), keys.storeRoot());
+    return layOut(Cluster.of(server)).tls(tls).flags(STORE_FLAGS).build();
+  }
+
+  private Cluster.Builder layOut(Cluster.Builder store) {
+    return store.detached().dir(storeDir()).size(members).basePort(port + STORE_OFFSET);
   }
 
   Path storeDir() {
@@ -71,11 +77,11 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
   }
 
   /** Returns the URL of the member's metrics and health, which are served without TLS. */
-  static String metricsUrl(MemberSpec member) {
-    return "http://" + MemberSpec.HOST + ":" + metricsPort(member);
+  static String metricsUrl(ClusterMember member) {
+    return "http://" + FreePorts.HOST + ":" + metricsPort(member);
   }
 
-  private static int metricsPort(MemberSpec member) {
+  private static int metricsPort(ClusterMember member) {
     return member.peerPort() + 1;
   }
 
@@ -83,7 +89,7 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
   List<Integer> ports() {
     return Stream.concat(
             IntStream.rangeClosed(port, kwokPort()).boxed(),
-            store().members().stream()
+            layOut(Cluster.inProcess()).build().members().stream()
                 .flatMap(m -> Stream.of(m.clientPort(), m.peerPort(), metricsPort(m))))
         .toList();
   }

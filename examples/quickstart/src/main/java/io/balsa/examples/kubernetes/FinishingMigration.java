@@ -1,6 +1,7 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,14 +32,10 @@ final class FinishingMigration implements AutoCloseable {
     List<String> command = new ArrayList<>(List.of(tool.toString(), "migrate"));
     command.addAll(options);
     command.addAll(List.of("--finish", "--confirm"));
-    try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      FinishingMigration migration = new FinishingMigration(process, listener);
-      migration.awaitLine("Press Enter");
-      return migration;
-    } catch (IOException e) {
-      throw new ExampleException("can't run " + tool + ": " + e, e);
-    }
+    Process process = Programs.start(new ProcessBuilder(command).redirectErrorStream(true));
+    FinishingMigration migration = new FinishingMigration(process, listener);
+    migration.awaitLine("Press Enter");
+    return migration;
   }
 
   /** Presses Enter, and returns as soon as the new cluster accepts writes. */
@@ -65,14 +62,14 @@ final class FinishingMigration implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    throw new ExampleException("balsactl migrate ended without the message '" + text + "'");
+    throw new HarnessException("balsactl migrate ended without the message '" + text + "'");
   }
 
   /** Waits for the final comparison. */
   void awaitEnd() {
     output.lines().forEach(listener);
     if (process.onExit().join().exitValue() != 0) {
-      throw new ExampleException("balsactl migrate failed after the promotion");
+      throw new HarnessException("balsactl migrate failed after the promotion");
     }
   }
 

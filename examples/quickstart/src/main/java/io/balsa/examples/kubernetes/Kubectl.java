@@ -1,8 +1,7 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Programs;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.Programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +22,7 @@ final class Kubectl {
   /**
    * Runs a command and returns its output.
    *
-   * @throws ExampleException with the output if the command fails
+   * @throws HarnessException with the output if the command fails
    */
   String run(String... arguments) {
     return runWithInput("", arguments);

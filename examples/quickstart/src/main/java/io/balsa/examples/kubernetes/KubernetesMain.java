@@ -1,9 +1,9 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -94,7 +94,7 @@ public final class KubernetesMain implements Callable<Integer> {
     validate();
     KubernetesPrograms programs = KubernetesPrograms.find();
     ControlPlaneSpec spec = new ControlPlaneSpec(dir(), port, members, nodes, apiServerFlags);
-    Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
+    Narrator narrator = new Narrator(System.out);
     try (FileChannel unused =
         Trees.lock(spec.dir(), "lock", "another control plane is running in " + spec.dir())) {
       ControlPlane.requireFreePorts(spec);
@@ -103,7 +103,7 @@ public final class KubernetesMain implements Callable<Integer> {
       }
       narrator.say(
           "Kubernetes on a cluster of " + members + (members == 1 ? " member" : " members"));
-      run(ControlPlane.start(spec, programs, Installation.find(), narrator));
+      run(ControlPlane.start(spec, programs, ServerProgram.balsa(), narrator));
     }
     return 0;
   }
@@ -143,9 +143,7 @@ public final class KubernetesMain implements Callable<Integer> {
 
   private Path dir() {
     Path dir =
-        directory == null
-            ? Installation.rootDir().resolve(".balsa").resolve("kubernetes")
-            : directory;
+        directory == null ? Trees.repository().resolve(".balsa").resolve("kubernetes") : directory;
     return dir.toAbsolutePath().normalize();
   }
 }

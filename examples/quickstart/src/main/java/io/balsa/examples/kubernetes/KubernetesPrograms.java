@@ -1,7 +1,7 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Programs;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -32,7 +32,7 @@ record KubernetesPrograms(Map<String, Path> paths) {
   /**
    * Finds the programs in the directory {@code KUBEBUILDER_ASSETS}, or else on the PATH.
    *
-   * @throws ExampleException if a required program is missing; the message explains how to install it
+   * @throws HarnessException if a required program is missing; the message explains how to install it
    */
   static KubernetesPrograms find() {
     return find(KubernetesPrograms::locate);
@@ -41,7 +41,7 @@ record KubernetesPrograms(Map<String, Path> paths) {
   static KubernetesPrograms find(Function<String, Optional<Path>> locate) {
     List<String> missing = REQUIRED.stream().filter(name -> locate.apply(name).isEmpty()).toList();
     if (!missing.isEmpty()) {
-      throw new ExampleException(instructions(missing));
+      throw new HarnessException(instructions(missing));
     }
     Map<String, Path> paths = new LinkedHashMap<>();
     REQUIRED.forEach(name -> locate.apply(name).ifPresent(path -> paths.put(name, path)));
@@ -78,12 +78,12 @@ record KubernetesPrograms(Map<String, Path> paths) {
     return System.getProperty("os.arch").equals("aarch64") ? "arm64" : "amd64";
   }
 
-  /** @throws ExampleException if the program isn't installed */
+  /** @throws HarnessException if the program isn't installed */
   Path get(String name) {
     return Optional.ofNullable(paths.get(name))
         .orElseThrow(
             () ->
-                new ExampleException(
+                new HarnessException(
                     name
                         + " isn't in $"
                         + ASSETS_VARIABLE

@@ -1,11 +1,11 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.SnapshotRestore;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,14 +47,14 @@ final class MigrateCommand implements Callable<Integer> {
   /** The objects that no controller changes. */
   private static final String UNCHANGING = "configmaps,secrets,services,roles,clusterroles";
 
-  private final Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
+  private final Narrator narrator = new Narrator(System.out);
   private int scaled = 1;
 
   @Override
   public Integer call() {
     KubernetesPrograms programs = KubernetesPrograms.find();
-    Installation balsa = Installation.find();
-    Installation etcd = new Installation(balsa.root(), Programs.requireOnPath("etcd"));
+    ServerProgram balsa = ServerProgram.balsa();
+    ServerProgram etcd = ServerProgram.etcd();
     Path dir = Trees.temporary("balsa-kubernetes-");
     narrator.say("Moving Kubernetes from etcd to Balsa; logs are in " + dir);
     ControlPlaneSpec spec = ControlPlaneSpec.onFreePorts(dir, 0, List.of());
@@ -63,10 +63,12 @@ final class MigrateCommand implements Callable<Integer> {
       createObjects(plane);
       TreeSet<String> usual = new TreeSet<>();
       for (int i = 0; i < RESTARTS; i++) {
-        usual.addAll(errorsDuring(plane, "restart", () -> plane.restartApiServer(spec, () -> {})));
+        usual.addAll(
+            errorsDuring(plane, "restart", () -> plane.restartApiServer(plane.store(), () -> {})));
       }
-      ControlPlaneSpec target =
-          ControlPlaneSpec.onFreePorts(dir.resolve("balsa"), 0, spec.apiServerFlags());
+      Cluster target =
+          ControlPlaneSpec.onFreePorts(dir.resolve("balsa"), 0, List.of())
+              .store(balsa, plane.keys());
       startStandby(plane, target, balsa);
       String before = objects(plane);
       TreeSet<String> errors;
@@ -184,23 +186,22 @@ final class MigrateCommand implements Callable<Integer> {
     return errors;
   }
 
-  private void startStandby(ControlPlane plane, ControlPlaneSpec target, Installation balsa) {
+  private void startStandby(ControlPlane plane, Cluster target, ServerProgram balsa) {
     Path snapshot = plane.spec().dir().resolve("snapshot.db");
     List<String> save = new ArrayList<>(List.of("snapshot", "save", snapshot.toString()));
-    save.add("--endpoints=" + plane.spec().store().clientUrls());
+    save.add("--endpoints=" + plane.store().clientUrls());
     save.addAll(certificates(plane));
     var unused = Programs.run(balsa.tool(), save);
-    SnapshotRestore.run(balsa.tool(), snapshot, target.store(), "--standby");
-    plane.startOtherStore(target, balsa);
+    target.restore(balsa.tool(), snapshot, "--standby");
+    plane.startOtherStore(target);
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
   }
 
   /** Prepares the last step, so that the API server is only stopped for a moment. */
-  private FinishingMigration finish(
-      ControlPlane plane, ControlPlaneSpec target, Installation balsa) {
+  private FinishingMigration finish(ControlPlane plane, Cluster target, ServerProgram balsa) {
     List<String> options = new ArrayList<>();
-    options.add("--from=" + plane.spec().store().clientUrls());
-    options.add("--endpoints=" + target.store().clientUrls());
+    options.add("--from=" + plane.store().clientUrls());
+    options.add("--endpoints=" + target.clientUrls());
     options.addAll(certificates(plane));
     return FinishingMigration.start(
         balsa.tool(), options, line -> narrator.step("balsactl", "%s", line));

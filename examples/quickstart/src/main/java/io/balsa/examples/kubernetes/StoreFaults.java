@@ -1,8 +1,8 @@
 package io.balsa.examples.kubernetes;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.ProcessRef;
 import java.time.Duration;
 
 /** Injects faults into the store of a control plane, and waits until all members are healthy again. Stateless. */
@@ -13,7 +13,7 @@ final class StoreFaults {
 
   /** Kills the leader (SIGKILL). It is started again after a second. */
   static void killLeader(ControlPlane plane) {
-    MemberSpec leader = leader(plane);
+    ClusterMember leader = leader(plane);
     ProcessRef process = plane.program(leader.name()).process();
     process.kill();
     awaitRestart(plane, leader, process);
@@ -21,7 +21,7 @@ final class StoreFaults {
 
   /** Restarts one member after the other with SIGTERM. */
   static void restartAll(ControlPlane plane) {
-    for (MemberSpec member : plane.spec().store().members()) {
+    for (ClusterMember member : plane.store().members()) {
       ProcessRef process = plane.program(member.name()).process();
       process.terminate();
       awaitRestart(plane, member, process);
@@ -30,7 +30,7 @@ final class StoreFaults {
 
   /** Pauses the leader (SIGSTOP) for some time. Its connections remain open. */
   static void pauseLeader(ControlPlane plane, Duration duration) {
-    MemberSpec leader = leader(plane);
+    ClusterMember leader = leader(plane);
     ProcessRef process = plane.program(leader.name()).process();
     process.pause();
     try {
@@ -41,12 +41,11 @@ final class StoreFaults {
     awaitHealthy(plane, leader);
   }
 
-  private static MemberSpec leader(ControlPlane plane) {
-    Await.until("the store has a leader", DEADLINE, () -> plane.storeLeader().isPresent());
-    return plane.storeLeader().orElseGet(() -> leader(plane));
+  private static ClusterMember leader(ControlPlane plane) {
+    return Await.present("the store has a leader", DEADLINE, plane::storeLeader);
   }
 
-  private static void awaitRestart(ControlPlane plane, MemberSpec member, ProcessRef old) {
+  private static void awaitRestart(ControlPlane plane, ClusterMember member, ProcessRef old) {
     Await.until(
         member.name() + " was started again",
         DEADLINE,
@@ -54,7 +53,7 @@ final class StoreFaults {
     awaitHealthy(plane, member);
   }
 
-  private static void awaitHealthy(ControlPlane plane, MemberSpec member) {
+  private static void awaitHealthy(ControlPlane plane, ClusterMember member) {
     Await.until(member.name() + " is healthy", DEADLINE, () -> plane.isHealthy(member));
   }
 }

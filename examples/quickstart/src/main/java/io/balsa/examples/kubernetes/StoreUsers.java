@@ -1,7 +1,6 @@
 package io.balsa.examples.kubernetes;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.AuthEnableRequest;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthGrpc.AuthBlockingStub;
@@ -12,6 +11,8 @@ import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserGrantRoleRequest;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.UserAddOptions;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -28,9 +29,9 @@ final class StoreUsers {
   private StoreUsers() {}
 
   /** Enables authentication, unless it is enabled already. The API server can then access only its own keys. */
-  static void create(MemberSpec member, SslContext root) {
+  static void create(ClusterMember member, SslContext root) {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress(MemberSpec.HOST, member.clientPort())
+        NettyChannelBuilder.forAddress(FreePorts.HOST, member.clientPort())
             .sslContext(root)
             .build();
     try {

@@ -3,7 +3,7 @@ package io.balsa.examples.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ class KubernetesProgramsTest {
   @Test
   void explainsHowToInstallMissingPrograms() {
     assertThatThrownBy(() -> KubernetesPrograms.find(name -> installed(name, "kubectl")))
-        .isInstanceOf(ExampleException.class)
+        .isInstanceOf(HarnessException.class)
         .hasMessageStartingWith(
             "can't find kube-apiserver, kube-controller-manager, kube-scheduler in"
                 + " $KUBEBUILDER_ASSETS or on the PATH")
@@ -29,7 +29,7 @@ class KubernetesProgramsTest {
 
     assertThat(programs.get("kubectl")).isEqualTo(Path.of("/bin/kubectl"));
     assertThatThrownBy(() -> programs.get("kwok"))
-        .isInstanceOf(ExampleException.class)
+        .isInstanceOf(HarnessException.class)
         .hasMessageContaining("https://kwok.sigs.k8s.io");
   }
 

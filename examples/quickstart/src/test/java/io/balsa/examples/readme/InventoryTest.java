@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.Txn;
-import io.balsa.kv.embedded.EmbeddedStoreExtension;
+import io.balsa.kv.testkit.EmbeddedStoreExtension;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 

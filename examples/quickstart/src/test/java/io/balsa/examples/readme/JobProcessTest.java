@@ -2,7 +2,7 @@ package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.FreePorts;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -3,11 +3,11 @@ package io.balsa.examples.readme;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.examples.process.FreePorts;
 import io.balsa.examples.readme.JobQueueExample.Job;
 import io.balsa.examples.readme.JobQueueExample.JobNode;
 import io.balsa.examples.readme.JobQueueExample.JobQueue;
 import io.balsa.examples.readme.JobQueueExample.Jobs;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.recipes.Caller;
@@ -181,7 +181,7 @@ class JobQueueTest {
 
   @Test
   void workersFinishTheReportsOfTheLeader(@TempDir Path dir) throws InterruptedException {
-    String address = "127.0.0.1:" + FreePorts.take(1).get(0);
+    String address = "127.0.0.1:" + FreePorts.take();
     BlockingQueue<String> done = new LinkedBlockingQueue<>();
     JobNode process =
         new JobNode(

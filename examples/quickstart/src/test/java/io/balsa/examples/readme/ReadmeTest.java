@@ -2,9 +2,9 @@ package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Installation;
 import io.balsa.examples.readme.EmbeddingExample.Counter;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryLogStore;
@@ -55,7 +55,7 @@ class ReadmeTest {
     "simulation, test/java/io/balsa/examples/readme/CounterSimulationTest.java"
   })
   void pageQuotesCompiledCode(String region, Path source) throws IOException {
-    Path root = Installation.rootDir();
+    Path root = Trees.repository();
     String text = pages();
     String example = Files.readString(root.resolve("examples/quickstart/src").resolve(source));
 
@@ -82,7 +82,7 @@ class ReadmeTest {
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })
   void pageListsTheImportsOfItsExamples(String regions, Path source) throws IOException {
-    Path root = Installation.rootDir();
+    Path root = Trees.repository();
     String text = pages();
     List<String> names = List.of(regions.split(" "));
     String code =
@@ -103,7 +103,7 @@ class ReadmeTest {
 
   /** Returns the text of the README and of all pages. */
   private static String pages() throws IOException {
-    Path root = Installation.rootDir();
+    Path root = Trees.repository();
     StringBuilder text = new StringBuilder(Files.readString(root.resolve("README.md")));
     try (Stream<Path> files = Files.walk(root.resolve("docs"))) {
       for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
@@ -133,7 +133,7 @@ class ReadmeTest {
   })
   void packagePageQuotesCompiledCode(Path directory, String region, Path source)
       throws IOException {
-    Path root = Installation.rootDir();
+    Path root = Trees.repository();
     String page = Files.readString(root.resolve(directory).resolve("package-info.java"));
     String example = Files.readString(root.resolve("examples/quickstart/src").resolve(source));
 

@@ -2,8 +2,8 @@ package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.FreePorts;
 import io.balsa.examples.readme.EmbeddingExample.Counter;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.NodeId;

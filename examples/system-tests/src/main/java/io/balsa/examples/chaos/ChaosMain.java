@@ -1,12 +1,12 @@
 package io.balsa.examples.chaos;
 
-import io.balsa.examples.chaos.cluster.ServerCommand;
+import io.balsa.examples.chaos.cluster.BuggyServer;
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
-import io.balsa.examples.process.ErrorPrinter;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -116,18 +115,12 @@ public final class ChaosMain implements Callable<Integer> {
   private ChaosMain() {}
 
   public static void main(String[] args) {
-    System.exit(commandLine().execute(args));
+    Commands.executeAndExit(new ChaosMain(), args);
   }
 
   /** Runs one command line. Returns the exit code: 0 for success, 1 after a violation, 2 for wrong usage. */
   static int execute(PrintWriter out, String... args) {
-    return commandLine().setOut(out).setErr(out).execute(args);
-  }
-
-  private static CommandLine commandLine() {
-    return new CommandLine(new ChaosMain())
-        .setCaseInsensitiveEnumValuesAllowed(true)
-        .setExecutionExceptionHandler(new ErrorPrinter());
+    return Commands.execute(new ChaosMain(), out, out, args);
   }
 
   @Override
@@ -162,9 +155,7 @@ public final class ChaosMain implements Callable<Integer> {
             dir);
     writer.println(plan.replay());
     boolean terminal = Boolean.getBoolean("balsa.terminal");
-    Installation home = Installation.find();
-    ServerCommand server =
-        bug.isEmpty() ? ServerCommand.regular(home) : ServerCommand.withBug(home, bug, dir);
+    ServerProgram server = bug.isEmpty() ? ServerProgram.balsa() : BuggyServer.withBug(bug, dir);
     ChaosReport report = ChaosRun.run(plan, server, new Progress(writer, terminal));
     String text = report.toString();
     writer.println();
@@ -185,12 +176,12 @@ public final class ChaosMain implements Callable<Integer> {
       return Trees.temporary("balsa-chaos-");
     }
     if (Files.exists(out.resolve("n1"))) {
-      throw new ExampleException(out + " contains members of an earlier run");
+      throw new HarnessException(out + " contains members of an earlier run");
     }
     try {
       return Files.createDirectories(out.toAbsolutePath());
     } catch (IOException e) {
-      throw new ExampleException("can't create " + out + ": " + e.getMessage(), e);
+      throw new HarnessException("can't create " + out + ": " + e.getMessage(), e);
     }
   }
 
@@ -203,7 +194,7 @@ public final class ChaosMain implements Callable<Integer> {
     }
     try {
       return Faults.named(faults);
-    } catch (ExampleException unknown) {
+    } catch (HarnessException unknown) {
       throw usageError(String.valueOf(unknown.getMessage()));
     }
   }

@@ -6,10 +6,7 @@ import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.checker.KvChecker;
 import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.cluster.Certificates;
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.chaos.cluster.ChaosSpec;
-import io.balsa.examples.chaos.cluster.ServerCommand;
+import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.examples.chaos.fault.Accounts;
 import io.balsa.examples.chaos.fault.AuthFaults;
 import io.balsa.examples.chaos.fault.FailpointFaults;
@@ -25,9 +22,11 @@ import io.balsa.examples.chaos.probe.Probe;
 import io.balsa.examples.chaos.probe.Revisions;
 import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.chaos.workload.Workload;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.MutualTls;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** One chaos run, from the start of the members to the verdicts. Single-threaded. */
@@ -46,46 +46,43 @@ final class ChaosRun {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration WARM_UP = Duration.ofSeconds(4);
 
-  /** The number of members that faults may add at run time. */
-  private static final int SPARE_MEMBERS = 2;
-
   private static final Duration FAULT_FREE = Duration.ofSeconds(6);
 
   private final ChaosPlan plan;
-  private final ChaosCluster cluster;
+  private final Supervisor supervisor;
+  private final Cluster cluster;
   private final Progress progress;
   private final Recorder recorder;
-  private final Map<MemberSpec, MemberCalls> calls = new LinkedHashMap<>();
+  private final Map<ClusterMember, MemberCalls> calls = new LinkedHashMap<>();
   private final Workload workload;
   private final Findings intrusions;
   private final Accounts accounts;
 
-  ChaosRun(ChaosPlan plan, ChaosCluster cluster, Recorder recorder, Progress progress) {
+  ChaosRun(ChaosPlan plan, Supervisor supervisor, Recorder recorder, Progress progress) {
     this.plan = plan;
-    this.cluster = cluster;
+    this.supervisor = supervisor;
+    this.cluster = supervisor.cluster();
     this.recorder = recorder;
     this.progress = progress;
     this.workload = plan.workload().create();
     this.intrusions = new Findings("intruders", progress::log);
     this.accounts = new Accounts(intrusions);
-    Optional<SslContext> tls = cluster.spec().certificates().map(Certificates::forGrpc);
+    Optional<SslContext> tls = cluster.tls().map(MutualTls::forGrpc);
     cluster
-        .spec()
-        .members()
+        .allMembers()
         .forEach(m -> calls.put(m, new MemberCalls(m, tls, CALL_TIMEOUT, accounts.root())));
   }
 
   /** Starts a cluster, executes the plan, and closes the cluster. */
-  static ChaosReport run(ChaosPlan plan, ServerCommand server, Progress progress) {
-    ChaosSpec spec = ChaosSpec.onFreePorts(plan.dir(), plan.nodes(), SPARE_MEMBERS, plan.tls());
-    try (Mounts mounts = Mounts.mount(spec, plan.faults());
-        ChaosCluster cluster =
-            ChaosCluster.start(server, spec, member -> ChaosCluster.Start.PLAIN)) {
+  static ChaosReport run(ChaosPlan plan, ServerProgram server, Progress progress) {
+    Supervisor supervisor = new Supervisor(server, plan.dir(), plan.nodes(), plan.tls());
+    try (Mounts mounts = Mounts.mount(supervisor.cluster(), plan.faults());
+        supervisor) {
+      supervisor.cluster().startAll();
       Recorder recorder = new Recorder();
       progress.start(recorder);
-      return new ChaosRun(plan, cluster, recorder, progress).run();
+      return new ChaosRun(plan, supervisor, recorder, progress).run();
     } finally {
-      spec.certificates().ifPresent(Certificates::close);
       progress.close();
     }
   }
@@ -93,7 +90,7 @@ final class ChaosRun {
   private ChaosReport run() {
     Watchers watchers = new Watchers(workload.watches(), recorder, this::members);
     FaultContext world =
-        new FaultContext(cluster, calls, watchers::compactable, accounts, progress::log);
+        new FaultContext(supervisor, calls, watchers::compactable, accounts, progress::log);
     List<Fault> faults = available(world);
     Nemesis nemesis = new Nemesis(world, faults, plan.seed(), recorder);
     try (Resources resources = new Resources(cluster)) {
@@ -102,29 +99,29 @@ final class ChaosRun {
       startProbes(world, new Revisions(revisions));
       ClientThreads clients = new ClientThreads(plan, workload, recorder, this::members);
       recorder.phase("warm-up");
-      pause(WARM_UP);
+      cluster.runFor(WARM_UP);
       Findings liveness = new Findings("liveness", progress::log);
       if (plan.failpoints()) {
-        cluster.setStartOptions(someWithFailpoints(new SplittableRandom(plan.seed() + 2)));
+        supervisor.setStartOptions(someWithFailpoints(new SplittableRandom(plan.seed() + 2)));
       }
       try {
         nemesis.run(faults.isEmpty() ? Duration.ZERO : plan.time());
         if (faults.isEmpty()) {
-          pause(plan.time());
+          cluster.runFor(plan.time());
         }
         recorder.phase("fault-free");
         world.disarm();
         world.restore();
         world.repairUnnoticedDamage();
-        pause(FAULT_FREE);
+        cluster.runFor(FAULT_FREE);
         nemesis.counts().values().forEach(count -> liveness.checked());
-      } catch (ExampleException e) {
+      } catch (HarnessException e) {
         failIfClosed();
         liveness.violated(String.valueOf(e.getMessage()));
       }
       clients.end();
       recorder.phase("end");
-      cluster.unexpectedExits().forEach(liveness::violated);
+      supervisor.unexpectedExits().forEach(liveness::violated);
       List<Verdict> verdicts = new ArrayList<>();
       Stream.of(liveness, revisions, intrusions).map(Verdict::of).forEach(verdicts::add);
       verdicts.addAll(check(watchers));
@@ -148,9 +145,9 @@ final class ChaosRun {
     calls.values().forEach(member -> new Probe(cluster, member, revisions, intruders).start());
   }
 
-  private static ChaosCluster.StartOptions someWithFailpoints(SplittableRandom random) {
-    return member ->
-        random.nextInt(3) == 0 ? FailpointFaults.armed(random.split()) : ChaosCluster.Start.PLAIN;
+  private static Supplier<Supervisor.Start> someWithFailpoints(SplittableRandom random) {
+    return () ->
+        random.nextInt(3) == 0 ? FailpointFaults.armed(random.split()) : Supervisor.Start.PLAIN;
   }
 
   private List<Verdict> check(Watchers watchers) {
@@ -162,7 +159,7 @@ final class ChaosRun {
       List<Operation> operations = recorder.operations();
       write(operations, eventHistory);
       if (!complete) {
-        throw new ExampleException(
+        throw new HarnessException(
             "the watch of all keys received events up to revision "
                 + eventHistory.lastRevision()
                 + ", expected "
@@ -175,7 +172,7 @@ final class ChaosRun {
               .check(operations, eventHistory, watchers.compactions(), recorder.nanos()));
       List<FinalState> states = FinalStateReader.states(members(), revision);
       verdicts.add(FinalStateChecker.check(states, eventHistory));
-    } catch (ExampleException | io.grpc.StatusRuntimeException e) {
+    } catch (HarnessException | io.grpc.StatusRuntimeException e) {
       failIfClosed();
       Findings failed = new Findings("final-read");
       failed.violated(String.valueOf(e.getMessage()));
@@ -212,20 +209,15 @@ final class ChaosRun {
 
   private List<MemberCalls> members() {
     List<MemberCalls> present = new ArrayList<>();
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       present.add(java.util.Objects.requireNonNull(calls.get(member)));
     }
     return present;
   }
 
-  private void pause(Duration time) {
-    var unused = Await.holds(time, cluster::isClosed);
-    failIfClosed();
-  }
-
   private void failIfClosed() {
     if (cluster.isClosed()) {
-      throw new ExampleException("interrupted");
+      throw new HarnessException("interrupted");
     }
   }
 }

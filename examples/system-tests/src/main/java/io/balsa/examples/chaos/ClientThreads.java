@@ -5,8 +5,8 @@ import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.model.KvRequest;
 import io.balsa.examples.chaos.workload.Client;
 import io.balsa.examples.chaos.workload.Workload;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -79,17 +79,17 @@ final class ClientThreads {
       for (Thread thread : threads) {
         thread.join(JOIN_MILLIS);
         if (thread.isAlive()) {
-          throw new ExampleException(
+          throw new HarnessException(
               thread.getName() + " didn't stop within " + JOIN_MILLIS / 1000 + " s");
         }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new ExampleException("interrupted", e);
+      throw new HarnessException("interrupted", e);
     }
     synchronized (this) {
       if (!errors.isEmpty()) {
-        throw new ExampleException("a client failed: " + errors.get(0), errors.get(0));
+        throw new HarnessException("a client failed: " + errors.get(0), errors.get(0));
       }
     }
   }

@@ -4,12 +4,11 @@ import io.balsa.examples.chaos.checker.FinalState;
 import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.model.Version;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.testkit.process.Await;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ public final class FinalStateReader {
     }
   }
 
-  /** @throws ExampleException if a member doesn't reach the revision in time */
+  /** @throws HarnessException if a member doesn't reach the revision in time */
   public static List<FinalState> states(List<MemberCalls> members, long revision) {
     List<FinalState> states = new ArrayList<>();
     for (MemberCalls member : members) {

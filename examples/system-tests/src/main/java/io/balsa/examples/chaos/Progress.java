@@ -2,7 +2,7 @@ package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.history.Recorder.Tally;
-import io.balsa.examples.process.ProgressLine;
+import io.balsa.kv.testkit.command.ProgressLine;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.concurrent.CountDownLatch;

@@ -2,8 +2,8 @@ package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.checker.Verdict;
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ final class Resources implements AutoCloseable {
   private static final long HANDLES_MAX = 1_500;
   private static final long PERIOD_SECONDS = 2;
 
-  private final ChaosCluster cluster;
+  private final Cluster cluster;
   private final Map<String, Peak> peaks = new TreeMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -36,7 +36,7 @@ final class Resources implements AutoCloseable {
     }
   }
 
-  Resources(ChaosCluster cluster) {
+  Resources(Cluster cluster) {
     this.cluster = cluster;
     Thread thread = new Thread(this::run, "resources");
     thread.setDaemon(true);
@@ -73,9 +73,9 @@ final class Resources implements AutoCloseable {
   private void run() {
     try {
       while (!closed.await(PERIOD_SECONDS, TimeUnit.SECONDS)) {
-        for (MemberSpec member : cluster.members()) {
-          if (cluster.isRunning(member)) {
-            sample(cluster.process(member).pid()).ifPresent(peak -> update(member.name(), peak));
+        for (ClusterMember member : cluster.members()) {
+          if (member.isRunning()) {
+            sample(member.process().pid()).ifPresent(peak -> update(member.name(), peak));
           }
         }
       }

@@ -9,7 +9,7 @@ import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.chaos.watch.ResumingWatch;
 import io.balsa.examples.chaos.watch.WatchRange;
 import io.balsa.examples.chaos.watch.WatchSession;
-import io.balsa.examples.process.Await;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.balsa.examples.crash;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.client.Contents;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.testkit.client.Contents;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,18 +26,19 @@ final class Check {
   }
 
   /** Reads all data from every member. Fails if keys are missing, wrong or unexpected. No write may be in flight. */
-  static Passed run(List<MemberSpec> members, ClusterClient clients, WriteLedger ledger) {
-    Contents reference = clients.to(clients.awaitLeader()).contents(false);
+  static Passed run(Cluster cluster, WriteLedger ledger) {
+    Contents reference = cluster.awaitLeader().client().contents(false);
     List<String> violations = violations(reference, ledger);
-    for (MemberSpec member : members) {
-      Contents own = clients.awaitContents(member, reference.revision());
+    for (ClusterMember member : cluster.members()) {
+      member.awaitRevision(reference.revision());
+      Contents own = member.client().contents(true, reference.revision());
       if (!own.equals(reference)) {
         violations.add(member.name() + " differs: " + firstDifference(reference, own));
       }
     }
     if (!violations.isEmpty()) {
       List<String> first = violations.subList(0, Math.min(SHOWN_MAX, violations.size()));
-      throw new ExampleException(
+      throw new HarnessException(
           violations.size() + " violations; the first are:\n  " + String.join("\n  ", first));
     }
     return new Passed(reference.kvs().size(), reference.revision());

@@ -1,15 +1,13 @@
 package io.balsa.examples.crash;
 
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -65,9 +63,8 @@ public final class CrashRounds implements Callable<Integer> {
   public Integer call() {
     PrintWriter out = command.commandLine().getOut();
     out.printf("%d rounds of kill -9 under load, %d members, seed %d%n", rounds, members, seed);
-    try (LocalCluster cluster = startCluster();
-        ClusterClient clients = new ClusterClient(cluster.members(), CALL_TIMEOUT)) {
-      RoundRunner runner = new RoundRunner(cluster, clients, seed, out);
+    try (Cluster cluster = startCluster()) {
+      RoundRunner runner = new RoundRunner(cluster, seed, out);
       boolean passed = runner.run(rounds);
       if (!passed) {
         cluster.keepFiles();
@@ -77,14 +74,15 @@ public final class CrashRounds implements Callable<Integer> {
     }
   }
 
-  private LocalCluster startCluster() {
-    Installation home = Installation.find();
+  private Cluster startCluster() {
+    Cluster.Builder builder =
+        Cluster.of(ServerProgram.balsa()).size(members).callTimeout(CALL_TIMEOUT);
     if (dir == null) {
-      return LocalCluster.startTemporary(home, members, List.of());
+      return builder.start();
     }
     if (Files.exists(dir.resolve("n1"))) {
-      throw new ExampleException(dir + " contains members of an earlier run");
+      throw new HarnessException(dir + " contains members of an earlier run");
     }
-    return LocalCluster.start(home, dir.toAbsolutePath(), members, List.of());
+    return builder.dir(dir.toAbsolutePath()).start();
   }
 }

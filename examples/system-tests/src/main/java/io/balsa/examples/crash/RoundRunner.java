@@ -1,10 +1,10 @@
 package io.balsa.examples.crash;
 
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.WriteLoad;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.StatusRuntimeException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -15,22 +15,23 @@ import java.util.Random;
 /** Runs the rounds and prints a line for each. Single-threaded. */
 final class RoundRunner {
   private static final int WRITERS = 8;
+  private static final Duration BACKOFF = Duration.ofMillis(50);
+  private static final int READ_EVERY = 16;
   private static final int CHECK_EVERY = 10;
   private static final int KILL_ALL_ODDS = 4;
   private static final int LOAD_MILLIS_MIN = 300;
   private static final int LOAD_MILLIS_MAX = 1_500;
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
 
-  private final LocalCluster cluster;
-  private final ClusterClient clients;
+  private final Cluster cluster;
   private final Random random;
   private final PrintWriter out;
   private final WriteLedger ledger = new WriteLedger();
   private int kills;
+  private long gapMillisMax;
 
-  RoundRunner(LocalCluster cluster, ClusterClient clients, long seed, PrintWriter out) {
+  RoundRunner(Cluster cluster, long seed, PrintWriter out) {
     this.cluster = cluster;
-    this.clients = clients;
     this.random = new Random(seed);
     this.out = out;
   }
@@ -39,78 +40,74 @@ final class RoundRunner {
   boolean run(int rounds) {
     out.println("round  killed           acked  unknown    gap ms  checked");
     int passed = 0;
-    try (Load load = new Load(WRITERS, cluster.members(), clients, ledger)) {
+    try {
       while (passed < rounds) {
-        round(passed + 1, passed + 1 == rounds, load);
+        round(passed + 1, passed + 1 == rounds);
         passed++;
       }
-    } catch (ExampleException | StatusRuntimeException e) {
+    } catch (HarnessException | StatusRuntimeException e) {
       String outcome = cluster.isClosed() ? "interrupted" : "FAILED: " + e.getMessage();
       out.printf("round %d %s%n", passed + 1, outcome);
     }
-    WriteLedger.Figures total = ledger.total();
     out.printf(
         "%n%,d writes acknowledged, %,d unknown, %,d kills, longest gap between acknowledged writes %,d ms%n",
-        total.acknowledged(), total.unknown(), kills, total.gapMax().toMillis());
+        ledger.acknowledged(), ledger.unknown(), kills, gapMillisMax);
     boolean all = passed == rounds;
     out.printf("%d passed, %d failed%n", passed, all ? 0 : 1);
     return all;
   }
 
-  private void round(int number, boolean last, Load load) {
+  private void round(int round, boolean last) {
     long start = System.nanoTime();
-    // A kill before the first acknowledged write would prove nothing.
-    Await.until(
-        "writes are acknowledged", RECOVERY_DEADLINE, () -> ledger.hasAcknowledgedSince(start));
-    ledger.runLoad(Duration.ofMillis(random.nextInt(LOAD_MILLIS_MIN, LOAD_MILLIS_MAX)));
-    List<MemberSpec> victims = victims();
-    String killed = killedText(victims);
-    long killedAt = kill(victims);
-    victims.forEach(cluster::launch);
-    Await.until(
-        "writes are acknowledged again",
-        RECOVERY_DEADLINE,
-        () -> ledger.hasAcknowledgedSince(killedAt));
-    victims.forEach(cluster::awaitHealthy);
-    WriteLedger.Figures figures = ledger.endRound();
-    String checked = number % CHECK_EVERY == 0 || last ? check(load) : "";
-    out.println(
-        String.format(
-                "%5d  %-12s %,9d %,8d %,9d  %s",
-                number,
-                killed,
-                figures.acknowledged(),
-                figures.unknown(),
-                figures.gapMax().toMillis(),
-                checked)
-            .stripTrailing());
+    try (WriteLoad load = WriteLoad.closedLoop(WRITERS, BACKOFF, (writer, n) -> write(round, n))) {
+      // A kill before the first acknowledged write would prove nothing.
+      load.awaitAcknowledged(start, RECOVERY_DEADLINE);
+      cluster.runFor(Duration.ofMillis(random.nextInt(LOAD_MILLIS_MIN, LOAD_MILLIS_MAX)));
+      List<ClusterMember> victims = victims();
+      String killed = killedText(victims);
+      cluster.kill(victims);
+      kills += victims.size();
+      victims.forEach(ClusterMember::launch);
+      load.awaitAcknowledged(System.nanoTime(), RECOVERY_DEADLINE);
+      cluster.awaitReady(victims);
+      long gap = WriteLoad.longestGap(load.attempts(), start, System.nanoTime()).toMillis();
+      gapMillisMax = Math.max(gapMillisMax, gap);
+      load.stop();
+      String checked = round % CHECK_EVERY == 0 || last ? "  " + Check.run(cluster, ledger) : "";
+      out.printf(
+          "%5d  %-12s %,9d %,8d %,9d%s%n",
+          round, killed, ledger.acknowledged(), ledger.unknown(), gap, checked);
+    }
   }
 
-  private List<MemberSpec> victims() {
-    List<MemberSpec> members = cluster.members();
+  /** Puts a new key through each member in turn, and reads some keys back through the next member. */
+  private void write(int round, int number) {
+    String key = String.format("r%03d/%08d", round, number);
+    String value = "value of " + key;
+    int size = cluster.members().size();
+    EtcdClient member = cluster.member(number % size).client();
+    EtcdClient next = cluster.member((number + 1) % size).client();
+    ledger.begin(key, value);
+    ledger.acknowledge(key, value, member.put(key, value).getHeader().getRevision());
+    if (number % READ_EVERY == 0 && next.get(key).isEmpty()) {
+      throw new HarnessException(
+          key + " was acknowledged, but a subsequent linearizable read didn't return it");
+    }
+  }
+
+  private List<ClusterMember> victims() {
+    List<ClusterMember> members = cluster.members();
     return random.nextInt(KILL_ALL_ODDS) == 0
         ? members
         : List.of(members.get(random.nextInt(members.size())));
   }
 
-  private String killedText(List<MemberSpec> victims) {
+  private String killedText(List<ClusterMember> victims) {
     if (victims.size() > 1) {
       return "all";
     }
-    MemberSpec victim = victims.get(0);
-    Optional<MemberSpec> leader = clients.leader();
+    ClusterMember victim = victims.get(0);
+    Optional<ClusterMember> leader = cluster.leader();
     return victim.name() + (leader.filter(victim::equals).isPresent() ? " (leader)" : "");
-  }
-
-  /** Kills the members simultaneously, waits until they have exited, and returns {@link System#nanoTime}. */
-  private long kill(List<MemberSpec> victims) {
-    victims.forEach(victim -> cluster.process(victim).kill());
-    victims.forEach(cluster::kill);
-    kills += victims.size();
-    return System.nanoTime();
-  }
-
-  private String check(Load load) {
-    return load.whilePaused(() -> Check.run(cluster.members(), clients, ledger)).toString();
   }
 }

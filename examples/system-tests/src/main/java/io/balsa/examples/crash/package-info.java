@@ -1,6 +1,6 @@
 /**
  * {@code examples/bin/crash-rounds}: repeatedly kills members under load and checks all acknowledged writes on every
- * member. Each writer has its own thread.
+ * member.
  */
 @NullMarked
 package io.balsa.examples.crash;

@@ -1,6 +1,6 @@
 package io.balsa.examples.etcdtests;
 
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

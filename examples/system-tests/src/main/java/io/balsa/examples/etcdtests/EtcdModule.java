@@ -1,9 +1,9 @@
 package io.balsa.examples.etcdtests;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.ProgressLine;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.command.ProgressLine;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ final class EtcdModule {
         Programs.onPath("go")
             .orElseThrow(
                 () ->
-                    new ExampleException(
+                    new HarnessException(
                         "etcd's tests are written in Go, but there is no go on the PATH:"
                             + " install it from https://go.dev/dl"));
     cache = cacheDir(System.getenv()).resolve("balsa/etcd-tests-" + VERSION);
@@ -191,7 +191,7 @@ final class EtcdModule {
             });
     if (code != 0) {
       progress.erase();
-      throw new ExampleException(
+      throw new HarnessException(
           failure
               + ":\n"
               + output.stream()

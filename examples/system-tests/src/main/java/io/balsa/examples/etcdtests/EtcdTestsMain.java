@@ -1,10 +1,10 @@
 package io.balsa.examples.etcdtests;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.ProgressLine;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.command.ProgressLine;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ public final class EtcdTestsMain implements Callable<Integer> {
             new Thread(() -> stop(subprocesses, finished, progress), "etcd-tests-interrupted"));
     try {
       EtcdModule module = new EtcdModule(subprocesses, progress);
-      Path server = Installation.find().server();
+      Path server = ServerProgram.balsa().executable();
       module.build(suites);
       try (TestRunner runner =
           new TestRunner(module, server, subprocesses, verbose ? out::println : line -> {})) {
@@ -167,7 +167,7 @@ public final class EtcdTestsMain implements Callable<Integer> {
           .forEach(test -> selected.add(new SelectedTest(suite, test)));
     }
     if (selected.isEmpty()) {
-      throw new ExampleException("no test matches --run '" + run + "'; see --list");
+      throw new HarnessException("no test matches --run '" + run + "'; see --list");
     }
     return selected;
   }

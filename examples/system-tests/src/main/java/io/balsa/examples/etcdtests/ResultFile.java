@@ -3,7 +3,7 @@ package io.balsa.examples.etcdtests;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonParseException;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -23,7 +23,7 @@ final class ResultFile implements AutoCloseable {
     try {
       writer = Files.newBufferedWriter(file);
     } catch (IOException e) {
-      throw new ExampleException("can't write " + file + ": " + e, e);
+      throw new HarnessException("can't write " + file + ": " + e, e);
     }
   }
 
@@ -37,9 +37,9 @@ final class ResultFile implements AutoCloseable {
       }
       return results;
     } catch (IOException e) {
-      throw new ExampleException("can't read " + file + ": " + e, e);
+      throw new HarnessException("can't read " + file + ": " + e, e);
     } catch (JsonParseException | NullPointerException e) {
-      throw new ExampleException(file + " wasn't written by --json", e);
+      throw new HarnessException(file + " wasn't written by --json", e);
     }
   }
 

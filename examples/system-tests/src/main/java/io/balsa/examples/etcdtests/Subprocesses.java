@@ -1,8 +1,10 @@
 package io.balsa.examples.etcdtests;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -42,21 +44,15 @@ final class Subprocesses implements AutoCloseable {
       return code;
     } catch (IOException e) {
       failIfClosed();
-      throw new ExampleException("can't read the output of " + command.command().get(0), e);
+      throw new HarnessException("can't read the output of " + command.command().get(0), e);
     }
   }
 
   private synchronized Process start(ProcessBuilder command) {
     failIfClosed();
-    try {
-      Process process = command.start();
-      process.getOutputStream().close();
-      running = Optional.of(process);
-      return process;
-    } catch (IOException e) {
-      throw new ExampleException(
-          "can't start " + command.command().get(0) + ": " + e.getMessage(), e);
-    }
+    Process process = Programs.start(command.redirectInput(new File("/dev/null")));
+    running = Optional.of(process);
+    return process;
   }
 
   private synchronized void failIfClosed() {

@@ -1,9 +1,9 @@
 package io.balsa.examples.etcdtests;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -179,7 +179,7 @@ final class TestRunner implements AutoCloseable {
               return busy.isEmpty();
             });
     if (!free) {
-      throw new ExampleException(
+      throw new HarnessException(
           "port %d is in use: etcd's tests need the ports %d to %d"
               .formatted(busy.get(0), FIRST_PORT, LAST_PORT));
     }

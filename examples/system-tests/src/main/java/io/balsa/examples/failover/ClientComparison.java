@@ -1,11 +1,10 @@
 package io.balsa.examples.failover;
 
 import io.balsa.examples.failover.FailoverMain.Plan;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,9 +35,9 @@ final class ClientComparison {
   boolean run(List<ClientProgram> selected) throws InterruptedException {
     List<ClientProgram> programs = install(selected);
     Map<String, Map<ClientProgram, ClientRun.Result>> results = new LinkedHashMap<>();
-    for (Map.Entry<String, Path> server : plan.servers().entrySet()) {
-      out.printf("%s: %d failures, seed %d%n", server.getKey(), plan.failures(), plan.seed());
-      results.put(server.getKey(), run(server.getKey(), server.getValue(), programs));
+    for (String store : plan.servers().keySet()) {
+      out.printf("%s: %d failures, seed %d%n", store, plan.failures(), plan.seed());
+      results.put(store, run(store, programs));
     }
     return print(programs, results);
   }
@@ -52,7 +51,7 @@ final class ClientComparison {
         try {
           program.install(plan.dir());
           programs.add(program);
-        } catch (ExampleException e) {
+        } catch (HarnessException e) {
           out.printf("skipping %s: %s%n", program, e.getMessage());
         }
       } else {
@@ -60,20 +59,18 @@ final class ClientComparison {
       }
     }
     if (programs.isEmpty()) {
-      throw new ExampleException("no client can be installed");
+      throw new HarnessException("no client can be installed");
     }
     return programs;
   }
 
-  private Map<ClientProgram, ClientRun.Result> run(
-      String store, Path server, List<ClientProgram> programs) throws InterruptedException {
-    Path dir = plan.dir().resolve(store);
-    Trees.delete(dir);
+  private Map<ClientProgram, ClientRun.Result> run(String store, List<ClientProgram> programs)
+      throws InterruptedException {
     Map<ClientProgram, ClientRun> runs = new LinkedHashMap<>();
     Map<ClientProgram, ClientRun.Result> results = new LinkedHashMap<>();
-    try (FailoverCluster cluster = FailoverCluster.start(server, dir)) {
+    try (Cluster cluster = plan.start(store)) {
       for (ClientProgram program : programs) {
-        runs.put(program, new ClientRun(program, plan.dir(), cluster.local().spec().clientUrls()));
+        runs.put(program, new ClientRun(program, plan.dir(), cluster.clientUrls()));
       }
       runs.forEach(
           (program, run) -> Await.until(program + " writes", START_TIMEOUT, run::hasSuccess));

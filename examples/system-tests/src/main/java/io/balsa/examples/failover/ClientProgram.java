@@ -1,8 +1,8 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -95,7 +95,7 @@ enum ClientProgram {
       }
       Files.createFile(installed);
     } catch (IOException e) {
-      throw new ExampleException("can't install " + this + ": " + e, e);
+      throw new HarnessException("can't install " + this + ": " + e, e);
     }
   }
 

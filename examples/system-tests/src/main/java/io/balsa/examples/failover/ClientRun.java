@@ -1,6 +1,6 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -29,11 +29,7 @@ final class ClientRun {
     ProcessBuilder command = program.command(dir);
     command.command().add(endpoints);
     command.redirectError(dir.resolve(program + ".log").toFile());
-    try {
-      process = command.start();
-    } catch (IOException e) {
-      throw new ExampleException("can't start " + program + ": " + e.getMessage(), e);
-    }
+    process = Programs.start(command);
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "stop-" + program));
     reader = new Thread(this::read, "read-" + program);
     reader.setDaemon(true);

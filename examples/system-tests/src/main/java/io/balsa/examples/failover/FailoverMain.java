@@ -1,15 +1,17 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.Routing;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -93,7 +95,19 @@ public final class FailoverMain implements Callable<Integer> {
   }
 
   /** The stores to compare, and the settings of both runs. */
-  record Plan(Map<String, Path> servers, Path dir, int failures, long seed) {}
+  record Plan(Map<String, ServerProgram> servers, Path dir, int failures, long seed) {
+    static final int MEMBERS = 3;
+
+    /** Starts a new cluster of one of the stores, with links that can be cut. */
+    Cluster start(String store) {
+      Trees.delete(dir.resolve(store));
+      return Cluster.of(Objects.requireNonNull(servers.get(store)))
+          .size(MEMBERS)
+          .dir(dir.resolve(store))
+          .routing(Routing.BY_SOCKET_OWNER)
+          .start();
+    }
+  }
 
   @Override
   public Integer call() throws InterruptedException {
@@ -103,9 +117,9 @@ public final class FailoverMain implements Callable<Integer> {
     if (count < 1) {
       throw invalid("--failures must be at least 1, not " + count);
     }
-    Map<String, Path> servers = new LinkedHashMap<>();
-    servers.put("etcd", Programs.requireOnPath("etcd"));
-    servers.put("balsa", Installation.find().server());
+    Map<String, ServerProgram> servers = new LinkedHashMap<>();
+    servers.put("etcd", ServerProgram.etcd());
+    servers.put("balsa", ServerProgram.balsa());
     Path work = dir == null ? Trees.temporary("client-failover-") : Trees.create(dir);
     try {
       Plan plan = new Plan(servers, work.toAbsolutePath(), count, seed);

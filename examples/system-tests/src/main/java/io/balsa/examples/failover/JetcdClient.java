@@ -1,6 +1,6 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.Await;
+import io.balsa.kv.testkit.process.Await;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;

@@ -1,15 +1,14 @@
 package io.balsa.examples.failover;
 
 import io.balsa.examples.failover.FailoverMain.Plan;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -44,7 +43,7 @@ final class LeaseComparison {
   boolean run(List<Integer> ttls) {
     ClientProgram program = ClientProgram.LEASES;
     if (!program.missingTools().isEmpty()) {
-      throw new ExampleException("etcd's client needs Go, but there is no go on the PATH");
+      throw new HarnessException("etcd's client needs Go, but there is no go on the PATH");
     }
     program.install(plan.dir());
     int seconds = plan.failures() * (Collections.max(ttls) * 3 / 2 + ELECTION_SECONDS);
@@ -57,8 +56,7 @@ final class LeaseComparison {
                 runs.put(
                     store,
                     CompletableFuture.supplyAsync(
-                        () -> expired(store, server, ttls),
-                        task -> new Thread(task, store).start())));
+                        () -> expired(store, ttls), task -> new Thread(task, store).start())));
     Map<Integer, Integer> etcd = join(Objects.requireNonNull(runs.get("etcd")));
     Map<Integer, Integer> balsa = join(Objects.requireNonNull(runs.get("balsa")));
     out.printf("%n%-5s  %7s  %15s  %16s%n", "TTL", "leases", "expired at etcd", "expired at Balsa");
@@ -66,7 +64,7 @@ final class LeaseComparison {
       out.printf(
           "%-5s  %7d  %15d  %16d%n",
           ttl + " s",
-          plan.failures() * FailoverCluster.SIZE,
+          plan.failures() * Plan.MEMBERS,
           etcd.getOrDefault(ttl, 0),
           balsa.getOrDefault(ttl, 0));
     }
@@ -77,19 +75,17 @@ final class LeaseComparison {
     try {
       return run.join();
     } catch (CompletionException e) {
-      throw e.getCause() instanceof ExampleException failure ? failure : e;
+      throw e.getCause() instanceof HarnessException failure ? failure : e;
     }
   }
 
   /** Returns the number of expired leases by TTL. */
-  private Map<Integer, Integer> expired(String store, Path server, List<Integer> ttls) {
-    Path dir = plan.dir().resolve(store);
-    Trees.delete(dir);
+  private Map<Integer, Integer> expired(String store, List<Integer> ttls) {
     Random random = new Random(plan.seed());
     Map<Integer, Integer> expired = new TreeMap<>();
     ProcessBuilder command = ClientProgram.LEASES.command(plan.dir());
-    try (FailoverCluster cluster = FailoverCluster.start(server, dir)) {
-      command.command().add(cluster.local().spec().clientUrls());
+    try (Cluster cluster = plan.start(store)) {
+      command.command().add(cluster.clientUrls());
       command.command().add(ttls.stream().map(String::valueOf).collect(Collectors.joining(",")));
       Process client =
           command.redirectError(plan.dir().resolve(store + "-client.log").toFile()).start();
@@ -112,7 +108,7 @@ final class LeaseComparison {
       }
       return expired;
     } catch (IOException e) {
-      throw new ExampleException("can't run etcd's client: " + e, e);
+      throw new HarnessException("can't run etcd's client: " + e, e);
     }
   }
 
@@ -121,18 +117,14 @@ final class LeaseComparison {
     requests.println(request);
     String response = responses.readLine();
     if (response == null || response.startsWith("error")) {
-      throw new ExampleException("etcd's client failed: " + response);
+      throw new HarnessException("etcd's client failed: " + response);
     }
     return response;
   }
 
-  private static void cutOffRandomMember(FailoverCluster cluster, Random random, int ttlMax) {
-    MemberSpec member =
-        cluster.local().members().get(random.nextInt(cluster.local().members().size()));
+  private static void cutOffRandomMember(Cluster cluster, Random random, int ttlMax) {
+    ClusterMember member = cluster.members().get(random.nextInt(cluster.members().size()));
     Await.pause(Duration.ofMillis(random.nextLong(TimeUnit.SECONDS.toMillis(ttlMax))));
-    cluster.cutOff(member);
-    Await.pause(Duration.ofSeconds(ttlMax + ELECTION_SECONDS));
-    cluster.heal();
-    cluster.local().awaitAllHealthy();
+    MemberFailure.CUT_OFF.inject(cluster, member, Duration.ofSeconds(ttlMax + ELECTION_SECONDS));
   }
 }

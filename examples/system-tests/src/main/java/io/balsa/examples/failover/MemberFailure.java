@@ -1,8 +1,10 @@
 package io.balsa.examples.failover;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 
 /** A way in which a member fails for some seconds. */
@@ -14,33 +16,27 @@ enum MemberFailure {
   private static final int MILLIS_MIN = 2_000;
   private static final int MILLIS_MAX = 10_000;
 
-  private void begin(FailoverCluster cluster, MemberSpec member) {
+  /** Makes the member fail for some time, then waits until all members are healthy. */
+  void inject(Cluster cluster, ClusterMember member, Duration time) {
+    List<String> names = cluster.members().stream().map(ClusterMember::name).toList();
     switch (this) {
-      case KILL -> cluster.local().process(member).kill();
-      case PAUSE -> cluster.local().process(member).pause();
-      case CUT_OFF -> cluster.cutOff(member);
+      case KILL -> member.kill();
+      case PAUSE -> member.process().pause();
+      case CUT_OFF -> cluster.links().separate(List.of(member.name()), names);
     }
-  }
-
-  private void end(FailoverCluster cluster, MemberSpec member) {
-    switch (this) {
-      case KILL -> cluster.local().launch(member);
-      case PAUSE -> cluster.local().process(member).resume();
-      case CUT_OFF -> cluster.heal();
-    }
+    cluster.runFor(time);
+    member.process().resume();
+    cluster.links().heal();
+    cluster.startAll();
   }
 
   /** Makes random members fail one after the other. Waits after each failure until all members are healthy. */
-  static void injectAll(FailoverCluster cluster, int count, Random random) {
+  static void injectAll(Cluster cluster, int count, Random random) {
     for (int i = 0; i < count; i++) {
-      MemberSpec member =
-          cluster.local().members().get(random.nextInt(cluster.local().members().size()));
+      ClusterMember member = cluster.members().get(random.nextInt(cluster.members().size()));
       MemberFailure failure = values()[random.nextInt(values().length)];
       Await.pause(Duration.ofMillis(MILLIS_MIN));
-      failure.begin(cluster, member);
-      Await.pause(Duration.ofMillis(random.nextInt(MILLIS_MIN, MILLIS_MAX)));
-      failure.end(cluster, member);
-      cluster.local().awaitAllHealthy();
+      failure.inject(cluster, member, Duration.ofMillis(random.nextInt(MILLIS_MIN, MILLIS_MAX)));
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.examples.history;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import io.balsa.raft.testkit.checker.HistoryFormatException;
 import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.Model;

@@ -1,12 +1,7 @@
 package io.balsa.examples.migration;
 
-import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.kv.proto.StatusRequest;
-import io.grpc.StatusRuntimeException;
-import java.time.Duration;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -20,11 +15,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class Killer implements AutoCloseable {
   private static final int PAUSE_MILLIS_MAX = 3_000;
-  private static final Duration DEADLINE = Duration.ofMinutes(2);
 
-  private final LocalCluster etcd;
-  private final LocalCluster balsa;
-  private final Clients clients;
+  private final Cluster etcd;
+  private final Cluster balsa;
   private final MigrateProcess migrate;
   private final Random random;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -32,11 +25,9 @@ final class Killer implements AutoCloseable {
       new TreeMap<>(); // accessed by the thread, and after its end
   private final CompletableFuture<Void> end = new CompletableFuture<>();
 
-  Killer(
-      LocalCluster etcd, LocalCluster balsa, Clients clients, MigrateProcess migrate, long seed) {
+  Killer(Cluster etcd, Cluster balsa, MigrateProcess migrate, long seed) {
     this.etcd = etcd;
     this.balsa = balsa;
-    this.clients = clients;
     this.migrate = migrate;
     this.random = new Random(seed);
     Thread thread = new Thread(this::run, "killer");
@@ -62,26 +53,14 @@ final class Killer implements AutoCloseable {
     }
   }
 
-  private void restart(LocalCluster cluster, String name) throws InterruptedException {
-    MemberSpec victim = cluster.members().get(random.nextInt(cluster.members().size()));
-    cluster.kill(victim);
+  private void restart(Cluster cluster, String name) throws InterruptedException {
+    ClusterMember victim = cluster.members().get(random.nextInt(cluster.members().size()));
+    victim.kill();
     kills.merge(name, 1, Integer::sum);
     boolean unused = closed.await(random.nextInt(PAUSE_MILLIS_MAX), TimeUnit.MILLISECONDS);
-    cluster.launch(victim);
-    MemberCalls calls =
-        (cluster == etcd ? clients.etcd() : clients.balsa())
-            .stream().filter(member -> member.member().equals(victim)).findFirst().orElseThrow();
-    Await.until(name + " " + victim.name() + " has a leader", DEADLINE, () -> hasLeader(calls));
-  }
-
-  /** Doesn't ask for the member's health: etcd is unhealthy once its writes are blocked. */
-  private static boolean hasLeader(MemberCalls member) {
-    try {
-      member.reconnect();
-      return member.maintenance().status(StatusRequest.getDefaultInstance()).getLeader() != 0;
-    } catch (StatusRuntimeException e) {
-      return false;
-    }
+    victim.launch();
+    // The member's health is of no use: etcd is unhealthy once its writes are blocked.
+    cluster.await(() -> victim.status().filter(status -> status.getLeader() != 0).isPresent());
   }
 
   /** Stops killing, and waits until all members run. Returns the number of kills by program. */

@@ -5,7 +5,7 @@ import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.examples.chaos.model.KvEvent;
 import io.balsa.examples.chaos.model.Replay;
 import io.balsa.examples.chaos.watch.EventHistory;
-import io.balsa.examples.migration.PutLoad.Put;
+import io.balsa.examples.migration.Clients.Put;
 import java.time.Duration;
 import java.util.List;
 

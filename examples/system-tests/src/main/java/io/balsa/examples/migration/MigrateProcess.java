@@ -1,8 +1,9 @@
 package io.balsa.examples.migration;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Launcher;
-import io.balsa.examples.process.LogTail;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.LogTail;
+import io.balsa.kv.testkit.process.Programs;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +30,9 @@ final class MigrateProcess {
   /**
    * Runs the command until it succeeds or is stopped. Starts it again whenever it was killed.
    *
-   * @throws ExampleException if the command fails
+   * @throws HarnessException if the command fails
    */
-  void run(String... step) throws InterruptedException {
+  void run(String... step) {
     synchronized (this) {
       isStopped = false;
     }
@@ -39,16 +40,16 @@ final class MigrateProcess {
     complete.addAll(List.of(step));
     int exitCode;
     do {
-      exitCode = start(complete).waitFor();
+      exitCode = Await.result(start(complete)::waitFor);
     } while (exitCode == KILLED);
     if (exitCode != 0 && exitCode != TERMINATED) {
-      throw new ExampleException(
+      throw new HarnessException(
           NAME + " failed with exit code " + exitCode + LogTail.print(NAME, log));
     }
   }
 
   private synchronized Process start(List<String> complete) {
-    Process started = Launcher.start(log, complete, Map.of());
+    Process started = Programs.start(log, complete, Map.of());
     if (isStopped) { // It was killed at the same time.
       started.destroy();
     }

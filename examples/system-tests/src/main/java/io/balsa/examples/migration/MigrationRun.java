@@ -7,17 +7,15 @@ import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.chaos.watch.WatchRange;
-import io.balsa.examples.demo.Narrator;
 import io.balsa.examples.migration.MigrationTestMain.Plan;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.LogTail;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.SnapshotRestore;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.cluster.WriteLoad;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.LogTail;
+import io.balsa.kv.testkit.process.Programs;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,46 +28,46 @@ import java.util.stream.IntStream;
 
 /** One migration under load. */
 final class MigrationRun {
-  private static final int MEMBERS = 3;
+  private static final int WRITERS = 100;
   private static final Duration WARM_UP = Duration.ofSeconds(3);
   private static final Duration AFTERWARDS = Duration.ofSeconds(5);
   private static final Duration MOVE_DEADLINE = Duration.ofMinutes(1);
 
   private final Plan plan;
-  private final Installation etcdHome;
-  private final Installation balsaHome;
-  private final Narrator narrator = new Narrator(System.out, Boolean.getBoolean("balsa.terminal"));
+  private final ServerProgram etcdHome;
+  private final ServerProgram balsaHome;
+  private final Narrator narrator = new Narrator(System.out);
 
-  MigrationRun(Plan plan, Installation etcdHome, Installation balsaHome) {
+  MigrationRun(Plan plan, ServerProgram etcdHome, ServerProgram balsaHome) {
     this.plan = plan;
     this.etcdHome = etcdHome;
     this.balsaHome = balsaHome;
   }
 
   /** Returns whether all checks have passed. */
-  boolean run() throws InterruptedException {
+  boolean run() {
     narrator.say("Moving three members of etcd to three members of Balsa");
-    try (LocalCluster etcd =
-            LocalCluster.start(etcdHome, plan.dir().resolve("etcd"), MEMBERS, List.of());
+    Duration period = Duration.ofSeconds(1).dividedBy(plan.rate());
+    try (Cluster etcd = Cluster.of(etcdHome).dir(plan.dir().resolve("etcd")).start();
+        Cluster balsa = Cluster.of(balsaHome).dir(plan.dir().resolve("balsa")).build();
         Clients clients = new Clients(etcd.members());
-        Watchers watchers = new Watchers(ranges(), new Recorder(), clients::forWatchers)) {
-      PutLoad load = new PutLoad(clients, plan.rate());
-      pause(etcd, WARM_UP);
+        Watchers watchers = new Watchers(ranges(), new Recorder(), clients::forWatchers);
+        WriteLoad load = WriteLoad.openLoop(WRITERS, period, clients::put)) {
+      etcd.runFor(WARM_UP);
       narrator.step("load", "%,d puts a second on etcd, %d watchers", plan.rate(), plan.watchers());
-      try (LocalCluster balsa = startStandby(etcd)) {
-        clients.addStandby(balsa.members());
-        Duration pause = migrate(etcd, balsa, clients, load);
-        pause(balsa, AFTERWARDS);
-        load.stop();
-        narrator.step("load", "%,d puts were acknowledged", load.acknowledged().size());
-        return check(clients, watchers, load, pause);
-      }
+      startStandby(etcd, balsa);
+      clients.addStandby(balsa.members());
+      Duration pause = migrate(etcd, balsa, clients, load);
+      balsa.runFor(AFTERWARDS);
+      load.stop();
+      narrator.step("load", "%,d puts were acknowledged", clients.acknowledged().size());
+      return check(clients, watchers, load, pause);
     }
   }
 
   private List<WatchRange> ranges() {
     return IntStream.range(0, plan.watchers())
-        .mapToObj(PutLoad::prefix)
+        .mapToObj(Clients::prefix)
         .map(prefix -> new WatchRange(prefix, end(prefix), true, true, false, true))
         .toList();
   }
@@ -80,56 +78,34 @@ final class MigrationRun {
   }
 
   /** Saves a snapshot of etcd, and starts members of Balsa that are restored from it. */
-  private LocalCluster startStandby(LocalCluster etcd) {
+  private void startStandby(Cluster etcd, Cluster balsa) {
     Path snapshot = plan.dir().resolve("snapshot.db");
     var unused =
         Programs.run(
             balsaHome.tool(),
-            List.of(
-                "snapshot",
-                "save",
-                snapshot.toString(),
-                "--endpoints=" + etcd.spec().clientUrls()));
-    Path dir = plan.dir().resolve("balsa");
-    ClusterSpec spec = ClusterSpec.onFreePorts(dir, MEMBERS, List.of());
-    SnapshotRestore.run(balsaHome.tool(), snapshot, spec, "--standby");
-    LocalCluster balsa = LocalCluster.stopped(balsaHome, dir, spec, MemberSpec::peerUrl);
-    try {
-      balsa.startAll();
-    } catch (ExampleException e) {
-      balsa.close();
-      throw e;
-    }
+            List.of("snapshot", "save", snapshot.toString(), "--endpoints=" + etcd.clientUrls()));
+    balsa.restore(balsaHome.tool(), snapshot, "--standby");
+    balsa.startAll();
     narrator.step("standby", "restored three members of Balsa from a snapshot and started them");
-    return balsa;
   }
 
   /** Follows etcd for some time, then moves the clients. Returns how long writes paused. */
-  private Duration migrate(LocalCluster etcd, LocalCluster balsa, Clients clients, PutLoad load)
-      throws InterruptedException {
+  private Duration migrate(Cluster etcd, Cluster balsa, Clients clients, WriteLoad load) {
     MigrateProcess process =
         new MigrateProcess(
             List.of(
                 balsaHome.tool().toString(),
                 "migrate",
-                "--from=" + etcd.spec().clientUrls(),
-                "--endpoints=" + balsa.spec().clientUrls()),
+                "--from=" + etcd.clientUrls(),
+                "--endpoints=" + balsa.clientUrls()),
             plan.dir().resolve("migrate.log"));
     Optional<Killer> killer =
         plan.kills()
-            ? Optional.of(new Killer(etcd, balsa, clients, process, plan.seed()))
+            ? Optional.of(new Killer(etcd, balsa, process, plan.seed()))
             : Optional.empty();
     try {
-      CompletableFuture<Void> following =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  process.run();
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                }
-              });
-      pause(balsa, plan.following());
+      CompletableFuture<Void> following = CompletableFuture.runAsync(process::run);
+      balsa.runFor(plan.following());
       process.stop();
       following.join();
       narrator.step("follow", "%s", lastLine());
@@ -138,8 +114,8 @@ final class MigrationRun {
       Await.until("the clients have moved", MOVE_DEADLINE, clients::hasMoved);
       narrator.step("finish", "%s", lastLine());
       killer.ifPresent(running -> narrator.step("kills", "%s, all started again", running.stop()));
-      pause(balsa, Duration.ofSeconds(1));
-      return load.longestPause(start);
+      balsa.runFor(Duration.ofSeconds(1));
+      return WriteLoad.longestGap(load.attempts(), start, System.nanoTime());
     } finally {
       killer.ifPresent(Killer::close);
     }
@@ -149,19 +125,19 @@ final class MigrationRun {
     return LogTail.latestMessage(plan.dir().resolve("migrate.log"));
   }
 
-  private boolean check(Clients clients, Watchers watchers, PutLoad load, Duration pause) {
+  private boolean check(Clients clients, Watchers watchers, WriteLoad load, Duration pause) {
     long revision = FinalStateReader.revision(clients.balsa());
     boolean isComplete = watchers.awaitHistory(revision);
     EventHistory history = watchers.eventHistory();
     if (!isComplete) {
-      throw new ExampleException(
+      throw new HarnessException(
           "the watch of all keys received events up to revision "
               + history.lastRevision()
               + ", expected "
               + revision);
     }
     List<Verdict> verdicts = new ArrayList<>();
-    verdicts.add(LoadChecker.check(load.acknowledged(), history));
+    verdicts.add(LoadChecker.check(clients.acknowledged(), history));
     verdicts.add(LoadChecker.checkHistory(history));
     verdicts.add(watchers.check(history));
     verdicts.add(
@@ -182,18 +158,12 @@ final class MigrationRun {
         "pause",
         "no put was acknowledged for %,d ms; outcome unknown: %s",
         pause.toMillis(),
-        load.unknown().isEmpty() ? "none" : load.unknown());
+        load.failures().isEmpty() ? "none" : load.failures());
     Set<Boolean> sides =
-        load.acknowledged().stream().map(PutLoad.Put::isOnBalsa).collect(Collectors.toSet());
+        clients.acknowledged().stream().map(Clients.Put::isOnBalsa).collect(Collectors.toSet());
     if (sides.size() < 2) {
-      throw new ExampleException("the load didn't reach both clusters");
+      throw new HarnessException("the load didn't reach both clusters");
     }
     return verdicts.stream().noneMatch(Verdict::isViolated);
-  }
-
-  private static void pause(LocalCluster cluster, Duration time) {
-    if (Await.holds(time, cluster::isClosed)) {
-      throw new ExampleException("interrupted");
-    }
   }
 }

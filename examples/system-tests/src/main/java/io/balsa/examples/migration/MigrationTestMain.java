@@ -1,9 +1,8 @@
 package io.balsa.examples.migration;
 
-import io.balsa.examples.process.Commands;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -80,16 +79,14 @@ public final class MigrationTestMain implements Callable<Integer> {
   record Plan(Path dir, Duration following, int rate, int watchers, boolean kills, long seed) {}
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     atLeast("--seconds", seconds);
     atLeast("--rate", rate);
     atLeast("--watchers", watchers);
     Path dir = out == null ? Trees.temporary("balsa-migration-") : Trees.create(out);
     Plan plan =
         new Plan(dir.toAbsolutePath(), Duration.ofSeconds(seconds), rate, watchers, kill, seed);
-    Installation balsa = Installation.find();
-    Installation etcd = new Installation(balsa.root(), Programs.requireOnPath("etcd"));
-    boolean passed = new MigrationRun(plan, etcd, balsa).run();
+    boolean passed = new MigrationRun(plan, ServerProgram.etcd(), ServerProgram.balsa()).run();
     System.out.println(passed ? "PASSED" : "FAILED" + (kill ? " with --seed=" + seed : ""));
     if (passed && out == null) {
       Trees.delete(dir);

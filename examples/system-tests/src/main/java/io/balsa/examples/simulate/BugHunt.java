@@ -1,6 +1,6 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.Installation;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
@@ -25,7 +25,7 @@ final class BugHunt {
 
   /** Prints each bug with its effect, the property that detects it, and the number of seeds that were needed. */
   static void list(PrintWriter out) {
-    Map<String, DetectionRecord> records = DetectionRecord.read(Installation.rootDir());
+    Map<String, DetectionRecord> records = DetectionRecord.read(Trees.repository());
     out.printf("%-44s %-26s %6s  %s%n", "BUG", "DETECTED BY", "SEEDS", "EFFECT");
     for (DetectableBug bug : DetectableBug.all()) {
       DetectionRecord last = records.getOrDefault(bug.name(), DetectionRecord.NONE);

@@ -1,6 +1,6 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ record DetectionRecord(String foundBy, String seeds) {
       }
       return records;
     } catch (IOException e) {
-      throw new ExampleException("can't read docs/internals/simulator.md: " + e.getMessage(), e);
+      throw new HarnessException("can't read docs/internals/simulator.md: " + e.getMessage(), e);
     }
   }
 }

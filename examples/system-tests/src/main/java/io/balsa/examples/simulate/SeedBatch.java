@@ -1,7 +1,7 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.ExitHook;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.raft.testkit.simulator.Coverage;
 import io.balsa.raft.testkit.simulator.CrashPoint;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
@@ -63,7 +63,7 @@ final class SeedBatch {
         worker.get();
       }
     } catch (ExecutionException | InterruptedException e) {
-      throw new ExampleException("a worker failed: " + e.getCause(), e);
+      throw new HarnessException("a worker failed: " + e.getCause(), e);
     } finally {
       executor.shutdownNow();
       finished.set(true);

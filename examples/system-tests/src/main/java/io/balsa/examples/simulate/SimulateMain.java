@@ -1,6 +1,6 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.zoo.DetectableBug;

@@ -1,6 +1,6 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.raft.testkit.checker.HistoryFile;
 import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
@@ -60,7 +60,7 @@ final class SingleSeed {
     try {
       HistoryFile.write(file, history.events());
     } catch (IOException e) {
-      throw new ExampleException("can't write the history to " + file + ": " + e);
+      throw new HarnessException("can't write the history to " + file + ": " + e);
     }
     out.println("Check: examples/bin/check-history " + RegisterHistory.ARGUMENTS + " " + file);
   }

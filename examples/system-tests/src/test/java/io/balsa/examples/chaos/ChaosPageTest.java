@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
-import io.balsa.examples.process.Installation;
 import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.failpoint.Failpoint;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.storage.rocksdb.RocksFailpoint;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class ChaosPageTest {
 
   private static String page() throws IOException {
-    return Files.readString(Installation.rootDir().resolve("docs/internals/chaos.md"));
+    return Files.readString(Trees.repository().resolve("docs/internals/chaos.md"));
   }
 
   @Test

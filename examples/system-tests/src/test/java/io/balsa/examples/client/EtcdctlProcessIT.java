@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.examples.process.Finished;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,7 +38,7 @@ class EtcdctlProcessIT {
   private static final Pattern LEASE =
       Pattern.compile("lease ([0-9a-f]+) granted with TTL\\((\\d+)s\\)");
 
-  private LocalCluster cluster;
+  private Cluster cluster;
 
   @BeforeAll
   void start() {
@@ -49,7 +49,7 @@ class EtcdctlProcessIT {
       System.out.println("skipped: etcdctl isn't on the PATH");
     }
     assumeTrue(installed, "etcdctl isn't on the PATH");
-    cluster = LocalCluster.startTemporary(Installation.find(), 3, List.of());
+    cluster = Cluster.of(ServerProgram.balsa()).start();
   }
 
   @AfterAll
@@ -61,7 +61,7 @@ class EtcdctlProcessIT {
 
   @Test
   void putsAndGetsKeysByPrefix() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String name = member.name();
       assertThat(etcdctl(member, "put", "ctl/" + name + "/b", "2")).isEqualTo("OK\n");
       assertThat(etcdctl(member, "put", "ctl/" + name + "/a", "1")).isEqualTo("OK\n");
@@ -72,7 +72,7 @@ class EtcdctlProcessIT {
 
   @Test
   void transactionExecutesMatchingBranch() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String key = "txn/" + member.name();
       etcdctl(member, "put", key, "old");
       String txn = "value(\"" + key + "\") = \"old\"\n\nput " + key + " new\n\nget " + key + "\n\n";
@@ -84,7 +84,7 @@ class EtcdctlProcessIT {
 
   @Test
   void watchStartsAtRequestedRevision() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String key = "watch/" + member.name();
       etcdctl(member, "put", key, "1");
       Matcher revision =
@@ -101,7 +101,7 @@ class EtcdctlProcessIT {
 
   @Test
   void grantsKeepsAliveAndRevokesLease() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String key = "lease/" + member.name();
       Matcher granted = LEASE.matcher(etcdctl(member, "lease", "grant", "60"));
       assertThat(granted.find()).isTrue();
@@ -121,7 +121,7 @@ class EtcdctlProcessIT {
   /** etcdctl implements locks itself, with the same keys as the Lock service. */
   @Test
   void lockRunsCommandWhileHeld() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String name = "lock/" + member.name();
       assertThat(etcdctl(member, "lock", name, "echo", "held")).isEqualTo("held\n");
       assertThat(etcdctl(member, "get", "--prefix", name)).isEmpty();
@@ -130,7 +130,7 @@ class EtcdctlProcessIT {
 
   @Test
   void electionListenerReceivesLeader() throws Exception {
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       String begin = "elect/" + member.name() + "/";
       Process leader = spawn(member, "elect", "elect/" + member.name(), "value");
       Process listener = spawn(member, "elect", "-l", "elect/" + member.name());
@@ -147,7 +147,7 @@ class EtcdctlProcessIT {
   @Test
   void moveLeaderTransfersLeadership() throws Exception {
     String all =
-        cluster.members().stream().map(MemberSpec::endpoint).collect(Collectors.joining(","));
+        cluster.members().stream().map(ClusterMember::endpoint).collect(Collectors.joining(","));
     String target = etcdctl(cluster.members().get(0), "member", "list").split(",")[0];
     Finished moved = run(all, "", "move-leader", target);
     assertThat(moved.exitCode()).as("%s%s", moved, cluster.logs()).isZero();
@@ -157,12 +157,12 @@ class EtcdctlProcessIT {
   @Test
   void reportsStatusHealthAndMembers() throws Exception {
     String all =
-        cluster.members().stream().map(MemberSpec::endpoint).collect(Collectors.joining(","));
+        cluster.members().stream().map(ClusterMember::endpoint).collect(Collectors.joining(","));
     Finished status = run(all, "", "endpoint", "status", "-w", "table");
     assertThat(status.exitCode()).as("%s", status).isZero();
     // Only the column IS LEADER may be true, for one member. IS LEARNER is false for all.
     assertThat(status.out().split("\\btrue\\b", -1)).as("%s", status).hasSize(2);
-    for (MemberSpec member : cluster.members()) {
+    for (ClusterMember member : cluster.members()) {
       Finished health = run(member.endpoint(), "", "endpoint", "health");
       assertThat(health.exitCode()).as("%s", health).isZero();
       assertThat(health.out() + health.err()).contains(member.endpoint() + " is healthy");
@@ -172,11 +172,11 @@ class EtcdctlProcessIT {
     }
   }
 
-  private String etcdctl(MemberSpec member, String... words) throws Exception {
+  private String etcdctl(ClusterMember member, String... words) throws Exception {
     return interactive(member, "", words);
   }
 
-  private String interactive(MemberSpec member, String input, String... words) throws Exception {
+  private String interactive(ClusterMember member, String input, String... words) throws Exception {
     Finished finished = run(member.endpoint(), input, words);
     assertThat(finished.exitCode()).as("%s%s", finished, cluster.logs()).isZero();
     return finished.out();
@@ -193,7 +193,7 @@ class EtcdctlProcessIT {
   }
 
   /** Returns the expected output of a watch. etcdctl itself never ends it. */
-  private static String watch(MemberSpec member, String key, String revision, String expected)
+  private static String watch(ClusterMember member, String key, String revision, String expected)
       throws Exception {
     Process process = spawn(member, "watch", "--rev=" + revision, key);
     try {
@@ -203,7 +203,7 @@ class EtcdctlProcessIT {
     }
   }
 
-  private static Process spawn(MemberSpec member, String... words) throws IOException {
+  private static Process spawn(ClusterMember member, String... words) throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command(member.endpoint(), words));
     builder.environment().putAll(API);
     return builder.redirectErrorStream(true).start();

@@ -2,9 +2,9 @@ package io.balsa.examples.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Election;
@@ -20,7 +20,6 @@ import io.etcd.jetcd.support.CloseableClient;
 import io.etcd.jetcd.watch.WatchEvent;
 import io.grpc.stub.StreamObserver;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -37,13 +36,13 @@ import org.junit.jupiter.api.Timeout;
 class JetcdProcessIT {
   private static final long SECONDS = 30;
 
-  private LocalCluster cluster;
+  private Cluster cluster;
   private Client client;
 
   @BeforeAll
   void start() {
-    cluster = LocalCluster.startTemporary(Installation.find(), 3, List.of());
-    String[] urls = cluster.members().stream().map(MemberSpec::clientUrl).toArray(String[]::new);
+    cluster = Cluster.of(ServerProgram.balsa()).start();
+    String[] urls = cluster.members().stream().map(ClusterMember::clientUrl).toArray(String[]::new);
     client = Client.builder().endpoints(urls).build();
   }
 

@@ -3,8 +3,9 @@ package io.balsa.examples.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.FreePorts;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -12,7 +13,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -133,13 +133,6 @@ class ClusterCommandProcessIT {
   }
 
   private static int freeBasePort() {
-    while (true) {
-      int port = FreePorts.take(1).get(0);
-      List<Integer> needed =
-          List.of(port + 1, port + 10, port + 11, port + 20, port + 21, port + 30, port + 31);
-      if (needed.stream().allMatch(FreePorts::isFree)) {
-        return port;
-      }
-    }
+    return FreePorts.take(4 * Cluster.PORT_STEP).get(0);
   }
 }

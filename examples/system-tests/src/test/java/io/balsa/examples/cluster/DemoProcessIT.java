@@ -3,7 +3,7 @@ package io.balsa.examples.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.process.Finished;
-import io.balsa.examples.process.Installation;
+import io.balsa.kv.testkit.process.Trees;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +14,7 @@ class DemoProcessIT {
 
   @Test
   void demoShowsFailoverAndSucceeds() throws Exception {
-    String script = Installation.rootDir().resolve("examples/bin/cluster").toString();
+    String script = Trees.repository().resolve("examples/bin/cluster").toString();
 
     Finished demo =
         Finished.run(

@@ -3,8 +3,8 @@ package io.balsa.examples.crash;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.client.Contents;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.testkit.client.Contents;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.balsa.examples.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,8 @@ package io.balsa.examples.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.cluster.SocketOwner;
+import io.balsa.kv.testkit.command.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
@@ -39,18 +40,5 @@ final class FailoverMainTest {
     assertThat(ClientRun.normalize("error put: 127.0.0.1:24000 is down after 12345 ms"))
         .isEqualTo(ClientRun.normalize("error put: 127.0.0.1:24010 is down after 54321 ms"))
         .isEqualTo("put: HOST is down after N ms");
-  }
-
-  @Test
-  @EnabledOnOs(OS.LINUX)
-  void findsTheProcessAtTheOtherEndOfConnection() throws Exception {
-    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
-        Socket accepted = server.accept()) {
-      String socket = SocketOwner.remoteSocket(accepted);
-      assertThat(client.isConnected()).isTrue();
-      assertThat(SocketOwner.owns(ProcessHandle.current().pid(), socket)).isTrue();
-      assertThat(SocketOwner.owns(1, socket)).isFalse();
-    }
   }
 }

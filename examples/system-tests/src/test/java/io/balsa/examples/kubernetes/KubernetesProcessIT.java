@@ -3,11 +3,11 @@ package io.balsa.examples.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.examples.demo.Narrator;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -31,13 +31,13 @@ class KubernetesProcessIT {
       ControlPlane.start(
           ControlPlaneSpec.onFreePorts(dir, 0, List.of("--event-ttl=3s")),
           KubernetesPrograms.find(),
-          Installation.find(),
-          new Narrator(System.out, false));
+          ServerProgram.balsa(),
+          new Narrator(System.out));
 
   static boolean isInstalled() {
     try {
       return !KubernetesPrograms.find().paths().isEmpty();
-    } catch (ExampleException e) {
+    } catch (HarnessException e) {
       return false;
     }
   }

@@ -3,21 +3,20 @@ package io.balsa.examples.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.client.EtcdClient;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.StatusResponse;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** A restarted member receives a snapshot that is larger than the heap, while clients write. */
 class LargeSnapshotProcessIT {
@@ -33,33 +32,29 @@ class LargeSnapshotProcessIT {
   private static final List<String> FLAGS =
       List.of("--snapshot-count=50", "--snapshot-catchup-entries=10", "--election-timeout=3000");
 
-  @TempDir Path temporary;
-
   @Test
-  void restartedMemberInstallsSnapshotUnderLoad() throws IOException {
-    try (LocalCluster cluster = LocalCluster.startTemporary(withSmallHeap(), 3, FLAGS);
-        ClusterClient clients = new ClusterClient(cluster.members(), TIMEOUT)) {
-      MemberSpec leader = clients.awaitLeader();
-      MemberSpec restarted =
+  void restartedMemberInstallsSnapshotUnderLoad() {
+    ServerProgram server = ServerProgram.balsa().withEnvironment(Map.of("BALSA_HEAP", HEAP));
+    try (Cluster cluster = Cluster.of(server).flags(FLAGS).callTimeout(TIMEOUT).start()) {
+      ClusterMember leader = cluster.awaitLeader();
+      ClusterMember restarted =
           cluster.members().stream().filter(m -> !m.equals(leader)).findFirst().orElseThrow();
-      cluster.kill(restarted);
-      fill(clients.to(leader));
-      StatusResponse before = clients.to(leader).status();
+      restarted.kill();
+      fill(leader.client());
+      StatusResponse before = leader.client().status();
 
       AtomicBoolean caughtUp = new AtomicBoolean();
       CompletableFuture<Long> writes =
-          CompletableFuture.supplyAsync(() -> writeUntil(caughtUp, clients.to(leader)));
-      cluster.launch(restarted);
+          CompletableFuture.supplyAsync(() -> writeUntil(caughtUp, leader.client()));
+      restarted.launch();
       try {
         Await.until(
             restarted.name() + " has the writes from its downtime",
             TIMEOUT,
-            () -> revision(clients, restarted) >= before.getHeader().getRevision());
-        long current = clients.to(leader).status().getHeader().getRevision();
+            () -> revision(restarted) >= before.getHeader().getRevision());
+        long current = leader.client().status().getHeader().getRevision();
         Await.until(
-            restarted.name() + " has caught up",
-            TIMEOUT,
-            () -> revision(clients, restarted) >= current);
+            restarted.name() + " has caught up", TIMEOUT, () -> revision(restarted) >= current);
       } finally {
         caughtUp.set(true);
       }
@@ -70,25 +65,13 @@ class LargeSnapshotProcessIT {
           .as("the second state directory, which shows that a snapshot was installed")
           .content()
           .startsWith("db-2 ");
-      assertThat(clients.to(leader).status().getRaftTerm())
+      assertThat(leader.client().status().getRaftTerm())
           .as("no election: %s", cluster.logs())
           .isEqualTo(before.getRaftTerm());
       Await.until(
-          "the restarted member has all writes",
-          TIMEOUT,
-          () -> revision(clients, restarted) >= last);
-      assertThat(clients.to(restarted).hashKv(last)).isEqualTo(clients.to(leader).hashKv(last));
+          "the restarted member has all writes", TIMEOUT, () -> revision(restarted) >= last);
+      assertThat(restarted.client().hashKv(last)).isEqualTo(leader.client().hashKv(last));
     }
-  }
-
-  /** Returns an installation whose server has a heap smaller than the data. */
-  private Installation withSmallHeap() throws IOException {
-    Installation home = Installation.find();
-    Path script = temporary.resolve("balsa");
-    Files.writeString(
-        script, "#!/bin/sh\nBALSA_HEAP=" + HEAP + " exec '" + home.server() + "' \"$@\"\n");
-    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
-    return new Installation(home.root(), script);
   }
 
   private static void fill(EtcdClient client) {
@@ -113,7 +96,7 @@ class LargeSnapshotProcessIT {
     return revision;
   }
 
-  private static long revision(ClusterClient clients, MemberSpec member) {
-    return clients.status(member).map(status -> status.getHeader().getRevision()).orElse(-1L);
+  private static long revision(ClusterMember member) {
+    return member.status().map(status -> status.getHeader().getRevision()).orElse(-1L);
   }
 }

@@ -2,32 +2,29 @@ package io.balsa.examples.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.client.EtcdClient;
-import java.time.Duration;
-import java.util.List;
+import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
 import org.junit.jupiter.api.Test;
 
 /** Graceful shutdown with SIGTERM. */
 class OrderlyStopProcessIT {
-  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
   @Test
   void stoppedLeaderExitsWithZeroAndClusterContinues() {
-    Installation home = Installation.find();
-    try (LocalCluster cluster = LocalCluster.startTemporary(home, 3, List.of());
-        ClusterClient clients = new ClusterClient(cluster.members(), CALL_TIMEOUT)) {
-      MemberSpec leader = clients.awaitLeader();
-      clients.to(leader).put("before", "1");
+    try (Cluster cluster = Cluster.of(ServerProgram.balsa()).start()) {
+      ClusterMember leader = cluster.awaitLeader();
+      leader.client().put("before", "1");
 
-      int exitCode = cluster.stop(leader);
+      leader.stop();
 
-      assertThat(exitCode).as("%s", cluster.logs()).isZero();
-      MemberSpec other = clients.awaitLeader();
-      clients.to(other).put("after", "2");
-      cluster.launch(leader);
-      cluster.awaitHealthy(leader);
-      EtcdClient restarted = clients.awaitConnected(leader);
+      assertThat(leader.exitCode()).as("%s", cluster.logs()).contains(0);
+      ClusterMember other = cluster.awaitLeader();
+      other.client().put("after", "2");
+      leader.start();
+      leader.awaitRevision(1);
+      EtcdClient restarted = leader.client();
       assertThat(restarted.get("before")).isPresent();
       assertThat(restarted.get("after")).isPresent();
     }

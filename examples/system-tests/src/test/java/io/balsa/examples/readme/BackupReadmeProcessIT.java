@@ -3,15 +3,15 @@ package io.balsa.examples.readme;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.process.Finished;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Installation;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,7 +24,7 @@ class BackupReadmeProcessIT {
 
   @TempDir private Path dir;
 
-  private final Path bin = Installation.rootDir().resolve("examples/bin");
+  private final Path bin = Trees.repository().resolve("examples/bin");
 
   @AfterEach
   void takeDown() throws Exception {
@@ -51,7 +51,7 @@ class BackupReadmeProcessIT {
   }
 
   private String commands(int port) throws IOException {
-    String readme = Files.readString(Installation.rootDir().resolve("docs/store/backup.md"));
+    String readme = Files.readString(Trees.repository().resolve("docs/store/backup.md"));
     int begin = readme.indexOf(BEGIN) + BEGIN.length();
     assertThat(begin).isGreaterThan(BEGIN.length());
     String cluster = " --dir=" + dir.resolve("cluster");
@@ -80,12 +80,6 @@ class BackupReadmeProcessIT {
   }
 
   private static int freeBasePort() {
-    return Stream.generate(() -> FreePorts.take(1).get(0))
-        .filter(
-            port ->
-                List.of(port, port + 1, port + 10, port + 11, port + 20, port + 21).stream()
-                    .allMatch(FreePorts::isFree))
-        .findFirst()
-        .orElseThrow();
+    return FreePorts.take(3 * Cluster.PORT_STEP).get(0);
   }
 }

@@ -3,7 +3,7 @@ package io.balsa.examples.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.process.Finished;
-import io.balsa.examples.process.Installation;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +39,7 @@ class SimulateProcessIT {
   }
 
   private static Finished simulate(String... args) throws IOException, InterruptedException {
-    Path script = Installation.rootDir().resolve("examples/bin/simulate");
+    Path script = Trees.repository().resolve("examples/bin/simulate");
     List<String> command = Stream.concat(Stream.of(script.toString()), Stream.of(args)).toList();
     return Finished.run(command, "", Map.of("BALSA_BUILD", "never"), DEADLINE);
   }

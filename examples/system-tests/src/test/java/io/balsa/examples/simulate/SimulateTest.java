@@ -2,7 +2,7 @@ package io.balsa.examples.simulate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.process.Commands;
+import io.balsa.kv.testkit.command.Commands;
 import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.SearchLimits;
 import io.balsa.raft.testkit.checker.Verdict;

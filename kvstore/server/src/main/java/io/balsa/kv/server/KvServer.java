@@ -269,7 +269,8 @@ public final class KvServer implements AutoCloseable {
     return inProcess.open().orElseThrow(() -> new IllegalStateException("the member has stopped"));
   }
 
-  RaftNode<KvResult> node() {
+  /** Returns the member's node, for tests. */
+  public RaftNode<KvResult> node() {
     return context.node();
   }
 

@@ -3,6 +3,8 @@ package io.balsa.kv.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,10 +17,10 @@ final class Curl {
   private static final int TIMEOUT_SECONDS = 60;
   private static final String STATUS_MARK = "\n<status> ";
 
-  private final ServerProcess server;
+  private final Cluster server;
 
-  Curl(ServerProcess server) {
-    assumeTrue(ServerProcess.isInstalled("curl"), "skipped: curl isn't on the PATH");
+  Curl(Cluster server) {
+    assumeTrue(TestClusters.isOnPath("curl"), "skipped: curl isn't on the PATH");
     this.server = server;
   }
 
@@ -52,7 +54,7 @@ final class Curl {
     List<String> command =
         new ArrayList<>(List.of("curl", "-sS", "--max-time", String.valueOf(TIMEOUT_SECONDS)));
     command.addAll(arguments);
-    command.add("http://127.0.0.1:" + server.port() + path);
+    command.add("http://127.0.0.1:" + server.member(0).clientPort() + path);
     return new ProcessBuilder(command).redirectErrorStream(true).start();
   }
 

@@ -2,6 +2,8 @@ package io.balsa.kv.differential;
 
 import static org.assertj.core.api.Assertions.fail;
 
+import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +30,8 @@ final class DifferentialTest {
 
   @Test
   void randomOperationsReturnSameResponses() throws Exception {
-    try (ServerProcess etcd = ServerProcess.etcd(dir.resolve("etcd"));
-        ServerProcess balsa = ServerProcess.balsa(dir.resolve("balsa"));
+    try (Cluster etcd = TestClusters.recentEtcd(dir.resolve("etcd"));
+        Cluster balsa = TestClusters.balsaProcess(dir.resolve("balsa"));
         ServerPair pair = new ServerPair(etcd, balsa)) {
       System.out.printf(
           "differential: -Ddifferential.operations=%d -Ddifferential.seed=%d%n", OPERATIONS, SEED);
@@ -44,7 +46,7 @@ final class DifferentialTest {
       }
       if (!differences.isEmpty()) {
         String etcdLog =
-            etcd.isAlive() ? "" : "etcd has exited; the end of its log: " + etcd.logTail();
+            etcd.member(0).isRunning() ? "" : "etcd has exited; the end of its log: " + etcd.logs();
         fail("seed %d%n%s%n%s", SEED, String.join("\n\n", differences), etcdLog);
       }
     }

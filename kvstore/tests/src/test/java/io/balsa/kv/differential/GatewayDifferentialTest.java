@@ -3,6 +3,8 @@ package io.balsa.kv.differential;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -27,16 +29,16 @@ final class GatewayDifferentialTest {
   private static final Pattern CLUSTER_SPECIFIC =
       Pattern.compile("\"(cluster_id|member_id|raft_term|token)\":\"[^\"]*\"");
 
-  private ServerProcess etcdServer;
-  private ServerProcess balsaServer;
+  private Cluster etcdServer;
+  private Cluster balsaServer;
   private Curl etcd;
   private Curl balsa;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    etcdServer = ServerProcess.etcd(dir.resolve("etcd"));
+    etcdServer = TestClusters.recentEtcd(dir.resolve("etcd"));
     etcd = new Curl(etcdServer);
-    balsaServer = ServerProcess.balsa(dir.resolve("balsa"));
+    balsaServer = TestClusters.balsaProcess(dir.resolve("balsa"));
     balsa = new Curl(balsaServer);
   }
 

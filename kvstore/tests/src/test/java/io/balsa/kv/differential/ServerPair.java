@@ -15,6 +15,7 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -61,9 +62,9 @@ final class ServerPair implements AutoCloseable {
 
   private Duration timeout = TIMEOUT;
 
-  ServerPair(ServerProcess etcd, ServerProcess balsa) {
-    this.etcd = new Client(etcd.port(), signal);
-    this.balsa = new Client(balsa.port(), signal);
+  ServerPair(Cluster etcd, Cluster balsa) {
+    this.etcd = new Client(etcd.member(0).clientPort(), signal);
+    this.balsa = new Client(balsa.member(0).clientPort(), signal);
   }
 
   /** The number of equal responses by kind, as a measure of coverage. */

@@ -13,6 +13,7 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseRevokeRequest;
+import io.balsa.kv.testkit.EmbeddedStoreExtension;
 import io.balsa.raft.model.Bytes;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;

@@ -2,7 +2,7 @@ package io.balsa.kv.executable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.server.TestPorts;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,9 +25,9 @@ final class NativeMainTest {
                 System.getProperty("java.class.path"),
                 NativeMain.class.getName(),
                 "--data-dir=" + dir,
-                "--listen-client-urls=http://127.0.0.1:" + TestPorts.next(),
+                "--listen-client-urls=http://127.0.0.1:" + FreePorts.take(),
                 "--advertise-client-urls=http://127.0.0.1:2379",
-                "--listen-peer-urls=http://127.0.0.1:" + TestPorts.next(),
+                "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take(),
                 "--log-format=json")
             .redirectErrorStream(true)
             .start();

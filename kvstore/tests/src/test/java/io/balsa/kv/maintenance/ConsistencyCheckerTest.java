@@ -11,10 +11,11 @@ import io.balsa.kv.server.AuthClient;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberClient;
 import io.balsa.kv.server.MemberComponents;
-import io.balsa.kv.server.TestCluster;
+import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.state.HiddenKeyBug;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.model.DataCorruptionException;
 import io.grpc.Channel;
 import java.nio.file.Path;
@@ -54,10 +55,10 @@ final class ConsistencyCheckerTest {
 
   @Test
   void outvotedMemberStopsAndIsReplacedAtItsNextStart() throws Exception {
-    try (TestCluster cluster = TestCluster.stopped(dir, 3);
-        KvServer faulty = KvServer.start(cluster.config(0), quick(true));
-        KvServer second = KvServer.start(cluster.config(1), quick(false));
-        KvServer third = KvServer.start(cluster.config(2), quick(false))) {
+    try (Cluster cluster = TestClusters.stopped(dir, 3);
+        KvServer faulty = KvServer.start(cluster.member(0).config(), quick(true));
+        KvServer second = KvServer.start(cluster.member(1).config(), quick(false));
+        KvServer third = KvServer.start(cluster.member(2).config(), quick(false))) {
       second.ready().get(30, TimeUnit.SECONDS);
       third.ready().get(30, TimeUnit.SECONDS);
       try (MemberClient client = new MemberClient(cluster, 1)) {
@@ -73,7 +74,7 @@ final class ConsistencyCheckerTest {
       assertThat(second.stopped()).as("the majority continues").isNotDone();
       assertThat(third.stopped()).isNotDone();
 
-      cluster.restart(0);
+      cluster.member(0).start();
       try (MemberClient client = new MemberClient(cluster, 0)) {
         assertThat(client.get(COUNTER)).isEqualTo("value" + (COMMANDS - 1));
         assertThat(client.version(COUNTER)).isEqualTo(COMMANDS);
@@ -83,9 +84,10 @@ final class ConsistencyCheckerTest {
 
   @Test
   void alarmIsRaisedWhileAuthenticationIsEnabled() throws Exception {
-    try (TestCluster cluster = TestCluster.stopped(dir, 2);
-        KvServer faulty = KvServer.start(cluster.config(0), quick(true));
-        KvServer second = KvServer.start(cluster.config(1, "--bcrypt-cost=4"), quick(false))) {
+    try (Cluster cluster = TestClusters.stopped(dir, 2);
+        KvServer faulty = KvServer.start(cluster.member(0).config(), quick(true));
+        KvServer second =
+            KvServer.start(cluster.member(1).config("--bcrypt-cost=4"), quick(false))) {
       faulty.ready().get(30, TimeUnit.SECONDS);
       second.ready().get(30, TimeUnit.SECONDS);
       Channel root = new AuthClient(second.channel()).enableAuth().channel();

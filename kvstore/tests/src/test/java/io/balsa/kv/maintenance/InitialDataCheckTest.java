@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.server.MemberClient;
-import io.balsa.kv.server.TestCluster;
+import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.history.HashKv;
@@ -13,6 +13,7 @@ import io.balsa.kv.state.store.RocksSettings;
 import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -26,13 +27,13 @@ final class InitialDataCheckTest {
 
   @Test
   void memberWithOtherDataIsReplacedBeforeItServesRequests(@TempDir Path dir) throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3);
+    try (Cluster cluster = TestClusters.start(dir, 3);
         MemberClient client = new MemberClient(cluster, 0)) {
       long revision = client.put("key", "right");
-      cluster.stop(0);
-      ServerConfig config = cluster.config(0);
+      cluster.member(0).stop();
+      ServerConfig config = cluster.member(0).config();
       changeLastByte(config, Tables.log(revision, 0));
-      cluster.restart(0, "--feature-gates=InitialCorruptCheck=true");
+      cluster.member(0).start("--feature-gates=InitialCorruptCheck=true");
       assertThat(config.dataDir().resolve("repairs")).exists();
       assertThat(client.get("key")).isEqualTo("right");
     }

@@ -28,6 +28,7 @@ import io.balsa.kv.proto.election.LeaderResponse;
 import io.balsa.kv.proto.election.ResignRequest;
 import io.balsa.kv.server.AccessTable.Needs;
 import io.balsa.kv.server.AccessTable.Row;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -94,7 +95,7 @@ final class AccessTableTest {
   }
 
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private ManagedChannel channel;
   private AuthClient anonymous;
 
@@ -107,9 +108,9 @@ final class AccessTableTest {
     Path key = Files.writeString(dir.resolve("key"), "k".repeat(32));
     String tokens =
         loss == Loss.TOKEN_EXPIRED ? "jwt,sign-method=HS256,ttl=4s,priv-key=" + key : "simple";
-    cluster = TestCluster.start(dir, members, "--bcrypt-cost=4", "--auth-token=" + tokens);
+    cluster = TestClusters.start(dir, members, "--bcrypt-cost=4", "--auth-token=" + tokens);
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0))
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
             .flowControlWindow(64 << 10)
             .usePlaintext()
             .build();
@@ -255,7 +256,7 @@ final class AccessTableTest {
   void watchesOfTheGatewayAreCancelled(Loss loss) throws Exception {
     start(1, loss);
     String create = "{\"create_request\":{\"key\":\"c2VjcmV0\"}}";
-    String url = cluster.clientUrl(0) + "/v3/watch";
+    String url = cluster.member(0).clientUrl() + "/v3/watch";
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     HttpRequest post =
         HttpRequest.newBuilder(URI.create(url))
@@ -362,11 +363,11 @@ final class AccessTableTest {
   @Test
   void memberThatMayBeBehindNeitherCreatesWatchesNorMovesLeadership() throws Exception {
     start(2, Loss.USER_DELETED);
-    int leader = cluster.leader();
-    AuthClient admin = new AuthClient(cluster.member(leader).channel()).withToken(token);
+    int leader = cluster.awaitLeader().number();
+    AuthClient admin = new AuthClient(cluster.member(leader).server().channel()).withToken(token);
     long self = admin.maintenance().status(StatusRequest.getDefaultInstance()).getLeader();
     MoveLeaderRequest stay = MoveLeaderRequest.newBuilder().setTargetID(self).build();
-    cluster.stop(1 - leader);
+    cluster.member(1 - leader).stop();
     List<RawCall> calls =
         List.of(
             new RawCall(admin, "etcdserverpb.Maintenance/MoveLeader").send(stay).halfClose(),

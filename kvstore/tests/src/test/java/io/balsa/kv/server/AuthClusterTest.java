@@ -12,6 +12,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -46,13 +47,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Authentication in a cluster of three members, through jetcd. */
 @Timeout(180)
 final class AuthClusterTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private final List<Client> clients = new ArrayList<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
   }
 
   @AfterEach
@@ -65,14 +66,20 @@ final class AuthClusterTest {
   private Client connect() {
     return register(
         Client.builder()
-            .endpoints(cluster.clientUrl(0), cluster.clientUrl(1), cluster.clientUrl(2))
+            .endpoints(
+                cluster.member(0).clientUrl(),
+                cluster.member(1).clientUrl(),
+                cluster.member(2).clientUrl())
             .build());
   }
 
   private Client connect(String user) {
     return register(
         Client.builder()
-            .endpoints(cluster.clientUrl(0), cluster.clientUrl(1), cluster.clientUrl(2))
+            .endpoints(
+                cluster.member(0).clientUrl(),
+                cluster.member(1).clientUrl(),
+                cluster.member(2).clientUrl())
             .user(bytes(user))
             .password(bytes("pw-" + user))
             .build());
@@ -81,7 +88,7 @@ final class AuthClusterTest {
   private Client at(int member, String user) {
     return register(
         Client.builder()
-            .endpoints(cluster.clientUrl(member))
+            .endpoints(cluster.member(member).clientUrl())
             .user(bytes(user))
             .password(bytes("pw-" + user))
             .build());
@@ -174,7 +181,7 @@ final class AuthClusterTest {
 
   private ManagedChannel channel(int member) {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(member))
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(member).clientPort())
             .usePlaintext()
             .build();
     channels.add(channel);
@@ -191,7 +198,7 @@ final class AuthClusterTest {
   @Test
   void tokenIsValidOnEveryMemberAndSurvivesItsIssuer() throws Exception {
     Client unused = enableAuth();
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     List<ManagedChannel> ports = List.of(channel(0), channel(1), channel(2));
     String token = "";
     for (int round = 0; round < 12; round++) {
@@ -208,7 +215,7 @@ final class AuthClusterTest {
         assertThat(answer.getCount()).isZero();
       }
     }
-    cluster.stop(leader);
+    cluster.member(leader).stop();
     int survivor = (leader + 1) % 3;
     var answer =
         KVGrpc.newBlockingStub(with(ports.get(survivor), token))
@@ -227,7 +234,7 @@ final class AuthClusterTest {
   @Test
   void followerForwardsLeaseRequestsWithTheirUser() throws Exception {
     Client root = enableAuth();
-    int follower = (cluster.leader() + 1) % 3;
+    int follower = (cluster.awaitLeader().number() + 1) % 3;
     Client ada = at(follower, "ada");
     long lease = join(ada.getLeaseClient().grant(600)).getID();
     LeaseKeepAliveResponse renewed = join(ada.getLeaseClient().keepAliveOnce(lease));

@@ -44,6 +44,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -66,14 +67,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class AuthTest {
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .usePlaintext()
+            .build();
   }
 
   @AfterEach
@@ -500,8 +503,8 @@ final class AuthTest {
   void usersSurviveCleanRestartButTokensDoNot() throws Exception {
     AuthClient root = enableAuth();
     root.kv().put(put("shared", "1"));
-    cluster.stop(0);
-    cluster.restart(0);
+    cluster.member(0).stop();
+    cluster.member(0).start();
     assertFails(() -> root.kv().range(get("shared")), KvError.INVALID_AUTH_TOKEN);
     assertThat(anonymous().as("ada").kv().range(get("shared")).getCount()).isEqualTo(1);
   }

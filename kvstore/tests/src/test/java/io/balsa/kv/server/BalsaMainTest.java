@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.daemon.BalsaMain;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -51,8 +52,8 @@ final class BalsaMainTest {
 
   @Test
   void sigtermStopsServerWithExitCodeZero() throws Exception {
-    int clientPort = TestPorts.next();
-    int peerPort = TestPorts.next();
+    int clientPort = FreePorts.take();
+    int peerPort = FreePorts.take();
     for (int start = 1; start <= 2; start++) {
       Process process =
           balsa(

@@ -5,6 +5,7 @@ import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.ctl.output.QuotedText;
 import io.balsa.kv.server.EtcdctlProcess.Output;
 import io.balsa.kv.server.EtcdctlScript.Step;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ final class BalsactlOutputTest {
     List<Step> steps = EtcdctlTest.read(SCRIPT);
     List<List<String>> ours = run(steps, "ours", BalsactlOutputTest::balsactl);
     boolean hasEtcdctl =
-        EtcdCluster.isOnPath("etcdctl")
+        TestClusters.isOnPath("etcdctl")
             && EtcdctlProcess.run(dir, "version").out().contains("API version: 3.7");
     List<List<String>> theirs =
         hasEtcdctl
@@ -62,15 +63,15 @@ final class BalsactlOutputTest {
   }
 
   private List<List<String>> run(List<Step> steps, String name, Tool tool) throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir.resolve(name), 1, "--bcrypt-cost=4")) {
-      String endpoint = "--endpoints=127.0.0.1:" + cluster.clientPort(0);
+    try (Cluster cluster = TestClusters.start(dir.resolve(name), 1, "--bcrypt-cost=4")) {
+      String endpoint = "--endpoints=127.0.0.1:" + cluster.member(0).clientPort();
       EtcdctlVariables variables = new EtcdctlVariables();
       JsonObject header =
           Ctl.expectSuccess(endpoint, "member", "list", "-w=json").json().getAsJsonObject("header");
       variables.defineId("cluster", header.get("cluster_id").getAsBigInteger().longValue());
       variables.defineId("id1", header.get("member_id").getAsBigInteger().longValue());
-      variables.define("client1", "127.0.0.1:" + cluster.clientPort(0));
-      variables.define("peer1", "127.0.0.1:" + cluster.peerPort(0));
+      variables.define("client1", "127.0.0.1:" + cluster.member(0).clientPort());
+      variables.define("peer1", "127.0.0.1:" + cluster.member(0).peerPort());
       List<List<String>> output = new ArrayList<>();
       for (Step step : steps) {
         output.add(step.isComment() ? List.of() : run(step, endpoint, variables, tool));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.ctl.output.QuotedText;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,11 +31,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class BalsactlTest {
-  private static TestCluster cluster;
+  private static Cluster cluster;
 
   @BeforeAll
   static void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
   }
 
   @AfterAll
@@ -43,7 +44,7 @@ final class BalsactlTest {
   }
 
   private static String endpoint() {
-    return "--endpoints=" + cluster.clientUrl(0);
+    return "--endpoints=" + cluster.member(0).clientUrl();
   }
 
   private static Ctl ctl(String command) {
@@ -118,7 +119,7 @@ final class BalsactlTest {
   void variablesSetOptionsAndCommandLineOverridesThem() {
     ctl("put /env v");
     Map<String, String> environment =
-        Map.of("ETCDCTL_ENDPOINTS", cluster.clientUrl(0), "ETCDCTL_HEX", "true");
+        Map.of("ETCDCTL_ENDPOINTS", cluster.member(0).clientUrl(), "ETCDCTL_HEX", "true");
     InputStream in = InputStream.nullInputStream();
     assertThat(Ctl.run(in, environment, List.of("get", "/env", "--print-value-only")).out())
         .isEqualTo("\\x76\n");
@@ -132,7 +133,9 @@ final class BalsactlTest {
     String dead = "127.0.0.1:1";
     assertThat(
             Ctl.expectSuccess(
-                    "get", "/some", "--endpoints=" + dead + "," + cluster.clientUrl(0).substring(7))
+                    "get",
+                    "/some",
+                    "--endpoints=" + dead + "," + cluster.member(0).clientUrl().substring(7))
                 .out())
         .isEqualTo("/some\nv\n");
     Ctl.expectFailure("Connection refused", "get", "/some", "--endpoints=" + dead);
@@ -207,7 +210,7 @@ final class BalsactlTest {
             "make-mirror",
             "--prefix=/from/",
             "--dest-prefix=/to/",
-            cluster.clientUrl(0));
+            cluster.member(0).clientUrl());
     cluster.await(() -> ctl("get /to/ --prefix").out().equals("/to/1\none\n"));
     ctl("put /from/2 two");
     ctl("del /from/1");

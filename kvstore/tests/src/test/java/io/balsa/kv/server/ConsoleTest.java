@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -35,13 +37,13 @@ final class ConsoleTest {
   private static final String ALL_IN_SYNC = "All 3 members are in sync";
 
   @TempDir private static Path dir;
-  private static TestCluster cluster;
+  private static Cluster cluster;
   private static String token = "";
   private static @Nullable Browser browser;
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(dir.resolve("cluster"), 3, "--bcrypt-cost=4");
+    cluster = TestClusters.start(dir.resolve("cluster"), 3, "--bcrypt-cost=4");
     post("kv/put", "{'key':'%s','value':'%s'}", "/config/first", "still current");
     post("kv/put", "{'key':'%s','value':'%s'}", "/config/limit", "{\"max\": 1, \"unit\": \"s\"}");
     post("kv/compaction", "{'revision':3}");
@@ -91,7 +93,7 @@ final class ConsoleTest {
             .map(text -> Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)))
             .toArray();
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/v3/" + path))
+        HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/v3/" + path))
             .POST(HttpRequest.BodyPublishers.ofString(json.replace('\'', '"').formatted(encoded)));
     if (!token.isEmpty()) {
       request.header("Authorization", token);
@@ -104,7 +106,9 @@ final class ConsoleTest {
 
   private static HttpResponse<byte[]> get(String path, String... headers) throws Exception {
     return HTTP.send(
-        HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + path)).headers(headers).build(),
+        HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + path))
+            .headers(headers)
+            .build(),
         HttpResponse.BodyHandlers.ofByteArray());
   }
 
@@ -136,10 +140,10 @@ final class ConsoleTest {
 
   @Test
   void operatorCanMoveConsoleToMetricsUrl() throws Exception {
-    String url = "http://127.0.0.1:" + TestPorts.next(1).get(0);
-    cluster.stop(2);
-    cluster.restart(2, "--listen-metrics-urls=" + url, "--balsa-console=metrics");
-    assertThat(status(cluster.clientUrl(2) + "/console/")).isEqualTo(404);
+    String url = "http://127.0.0.1:" + FreePorts.take();
+    cluster.member(2).stop();
+    cluster.member(2).start("--listen-metrics-urls=" + url, "--balsa-console=metrics");
+    assertThat(status(cluster.member(2).clientUrl() + "/console/")).isEqualTo(404);
     assertThat(status(url + "/console/")).isEqualTo(200);
     assertThat(status(url + "/v3/balsa/status")).isEqualTo(501); // only POST is supported
   }
@@ -210,35 +214,37 @@ final class ConsoleTest {
   /** Opens a view of the first member's console as a user who has already logged in. */
   private static Browser open(String user, String view) throws Exception {
     Browser page = browser();
-    page.open(cluster.clientUrl(0) + "/version"); // The console shares its storage with this page.
+    page.open(
+        cluster.member(0).clientUrl()
+            + "/version"); // The console shares its storage with this page.
     page.run(
         "sessionStorage.setItem('balsa-token', '%s'); sessionStorage.setItem('balsa-user', '%s')"
             .formatted(tokenOf(user), user));
-    page.open(cluster.clientUrl(0) + "/console/#" + view);
+    page.open(cluster.member(0).clientUrl() + "/console/#" + view);
     return page;
   }
 
   @Test
   void loginOpensOverview() throws Exception {
     Browser page = browser();
-    page.open(cluster.clientUrl(0) + "/version");
+    page.open(cluster.member(0).clientUrl() + "/version");
     page.run("sessionStorage.clear()");
-    page.open(cluster.clientUrl(0) + "/console/");
+    page.open(cluster.member(0).clientUrl() + "/console/");
     page.fill("name", "root");
     page.fill("password", "wrong");
     page.click("Log in");
     page.awaitText("invalid user ID or password.");
     page.fill("password", "secret");
     page.click("Log in");
-    page.awaitText(ALL_IN_SYNC + ". m" + cluster.leader() + " leads");
+    page.awaitText(ALL_IN_SYNC + ". m" + cluster.awaitLeader().number() + " leads");
   }
 
   @Test
   void loginOpensLinkedKey() throws Exception {
     Browser page = browser();
-    page.open(cluster.clientUrl(0) + "/version");
+    page.open(cluster.member(0).clientUrl() + "/version");
     page.run("sessionStorage.clear()");
-    page.open(cluster.clientUrl(0) + "/console/#/key//config/first");
+    page.open(cluster.member(0).clientUrl() + "/console/#/key//config/first");
     page.run("window.errors = []; addEventListener('error', event => errors.push(event.message))");
     page.fill("name", "root");
     page.fill("password", "secret");
@@ -298,7 +304,7 @@ final class ConsoleTest {
   void refusedChangeNamesReason() throws Exception {
     Browser page = open("alice", "/keys");
     page.awaitText("You may read: /config/…");
-    page.open(cluster.clientUrl(0) + "/console/#/key//config/limit");
+    page.open(cluster.member(0).clientUrl() + "/console/#/key//config/limit");
     page.click("Delete");
     page.click("Delete");
     page.awaitText("Permission denied. alice may read: /config/… alice may change: nothing");
@@ -307,10 +313,10 @@ final class ConsoleTest {
   @Test
   void membersAreAddedRemovedAndMadeLeader() throws Exception {
     Browser page = open("root", "/members");
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     page.click("Make leader");
     page.click("Move leadership");
-    cluster.await(() -> !cluster.member(leader).node().status().isLeader());
+    cluster.await(() -> !cluster.member(leader).server().node().status().isLeader());
     page.await("!document.querySelector('dialog')");
     page.click("Add a member");
     page.fill("url", "http://127.0.0.1:1");
@@ -329,12 +335,12 @@ final class ConsoleTest {
   void pageSurvivesRestartOfItsMember() throws Exception {
     Browser page = open("root", "/overview");
     page.awaitText(ALL_IN_SYNC);
-    cluster.stop(0);
+    cluster.member(0).stop();
     page.awaitText("m0 doesn’t answer.");
     page.await(
         "[...document.querySelectorAll('.outage a')].some(a => a.href === '%s/console/#/overview')"
-            .formatted(cluster.clientUrl(1)));
-    cluster.restart(0);
+            .formatted(cluster.member(1).clientUrl()));
+    cluster.member(0).start();
     token = tokenOf("root");
     page.await("!document.querySelector('.outage')");
     // A member that was stopped cleanly doesn't know its former tokens.

@@ -10,6 +10,7 @@ import io.balsa.kv.metrics.SlowLimits;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
@@ -45,7 +46,7 @@ final class DiagnosticsTest {
 
   private Path dir;
   private SpanCollector collector;
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberClient client;
 
   @BeforeAll
@@ -56,7 +57,7 @@ final class DiagnosticsTest {
     logger.addAppender(warnings);
     collector = new SpanCollector();
     cluster =
-        TestCluster.start(
+        TestClusters.start(
             parent,
             1,
             "--enable-pprof",
@@ -124,7 +125,7 @@ final class DiagnosticsTest {
   private HttpResponse<byte[]> page(String path) throws Exception {
     return HttpClient.newHttpClient()
         .send(
-            HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + path)).build(),
+            HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + path)).build(),
             HttpResponse.BodyHandlers.ofByteArray());
   }
 
@@ -139,7 +140,7 @@ final class DiagnosticsTest {
   }
 
   private String statusWithHeader(String header) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", cluster.clientPort(0))) {
+    try (Socket socket = new Socket("127.0.0.1", cluster.member(0).clientPort())) {
       String request = "GET /debug/ HTTP/1.1\r\nConnection: close\r\n" + header + "\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       try (InputStream response = socket.getInputStream()) {
@@ -162,8 +163,8 @@ final class DiagnosticsTest {
         KVGrpc.newBlockingStub(client.channel())
             .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
             .range(RangeRequest.newBuilder().setKey(MemberClient.ZERO).build());
-    cluster.stop(0); // Sends the remaining spans.
-    cluster.restart(0);
+    cluster.member(0).stop(); // Sends the remaining spans.
+    cluster.member(0).start();
     String traceId = new String(HexFormat.of().parseHex(TRACE), StandardCharsets.ISO_8859_1);
     assertThat(collector.received())
         .contains("etcdserverpb.KV/Range", traceId, "service.name")
@@ -173,19 +174,19 @@ final class DiagnosticsTest {
   @Test
   void logCanBeMovedToAnotherDirectory() throws Exception {
     client.put("moved", "yes");
-    cluster.stop(0);
+    cluster.member(0).stop();
     Path walDir = dir.resolve("disk");
-    assertThatThrownBy(() -> cluster.restart(0, "--wal-dir=" + walDir))
+    assertThatThrownBy(() -> cluster.member(0).start("--wal-dir=" + walDir))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("the Raft log of this member isn't in " + walDir);
-    Files.move(cluster.dataDir(0).resolve("log"), walDir);
-    cluster.restart(0, "--wal-dir=" + walDir);
+    Files.move(cluster.member(0).dataDir().resolve("log"), walDir);
+    cluster.member(0).start("--wal-dir=" + walDir);
     assertThat(client.get("moved")).isEqualTo("yes");
-    cluster.stop(0);
-    assertThatThrownBy(() -> cluster.restart(0))
+    cluster.member(0).stop();
+    assertThatThrownBy(() -> cluster.member(0).start())
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("start with --wal-dir=" + walDir);
-    Files.move(walDir, cluster.dataDir(0).resolve("log"));
-    cluster.restart(0);
+    Files.move(walDir, cluster.member(0).dataDir().resolve("log"));
+    cluster.member(0).start();
   }
 }

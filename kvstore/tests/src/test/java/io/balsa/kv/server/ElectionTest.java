@@ -16,6 +16,7 @@ import io.balsa.kv.proto.election.ProclaimRequest;
 import io.balsa.kv.proto.election.ProclaimResponse;
 import io.balsa.kv.proto.election.ResignRequest;
 import io.balsa.kv.proto.election.ResignResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -39,12 +40,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ElectionTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private final List<MemberClient> clients = new ArrayList<>();
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     for (int member = 0; member < 3; member++) {
       clients.add(new MemberClient(cluster, member));
     }

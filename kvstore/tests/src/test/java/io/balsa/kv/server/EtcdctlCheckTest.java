@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -29,8 +30,8 @@ final class EtcdctlCheckTest {
   @ValueSource(
       strings = {"perf --load=s", "perf --load=s --auto-compact --auto-defrag", "datascale"})
   void checkCompletesAndDeletesItsKeys(String what) throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
+    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
       String output = check(cluster, what);
       if (what.startsWith("perf")) {
         assertThat(output).contains("Throughput", "Slowest request took", "Stddev");
@@ -45,11 +46,11 @@ final class EtcdctlCheckTest {
     }
   }
 
-  private static String endpoint(TestCluster cluster) {
-    return "--endpoints=127.0.0.1:" + cluster.clientPort(0);
+  private static String endpoint(Cluster cluster) {
+    return "--endpoints=127.0.0.1:" + cluster.member(0).clientPort();
   }
 
-  private static String check(TestCluster cluster, String what)
+  private static String check(Cluster cluster, String what)
       throws IOException, InterruptedException {
     List<String> command =
         List.of("sh", "-c", "exec etcdctl " + endpoint(cluster) + " check " + what);

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.NodeStatus;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,20 +21,21 @@ final class EtcdctlMembersTest {
 
   @Test
   void etcdctlAddsPromotesUpdatesAndRemovesMembers() throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
-      int second = cluster.reserveMember();
+    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
+      int second = cluster.newMember().number();
       String added =
-          etcdctl(cluster, 0, "member", "add", "m1", "--peer-urls=" + cluster.peerUrl(second));
+          etcdctl(
+              cluster, 0, "member", "add", "m1", "--peer-urls=" + cluster.member(second).peerUrl());
       assertThat(added)
           .containsPattern("Member +[0-9a-f]{1,16} added to cluster +[0-9a-f]{1,16}\n")
           .contains("ETCD_NAME=\"m1\"", "ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
       assertThat(etcdctl(cluster, 0, "member", "list"))
-          .contains(", unstarted, , " + cluster.peerUrl(second) + ", , false");
-      cluster.join(second);
-      cluster.awaitReady(second);
+          .contains(", unstarted, , " + cluster.member(second).peerUrl() + ", , false");
+      cluster.member(second).launch(ClusterMember.JOIN);
+      cluster.member(second).awaitReady();
 
-      int third = cluster.reserveMember();
+      int third = cluster.newMember().number();
       String learner =
           etcdctl(
               cluster,
@@ -41,26 +44,32 @@ final class EtcdctlMembersTest {
               "add",
               "m2",
               "--learner",
-              "--peer-urls=" + cluster.peerUrl(third));
+              "--peer-urls=" + cluster.member(third).peerUrl());
       assertThat(learner).contains("added to cluster");
       String id = learner.split(" +")[1];
       assertThat(etcdctl(cluster, 0, "member", "promote", id))
           .contains("can only promote a learner member which is in sync with leader");
-      cluster.join(third);
-      cluster.awaitReady(third);
+      cluster.member(third).launch(ClusterMember.JOIN);
+      cluster.member(third).awaitReady();
       awaitHeld(cluster, id);
       assertThat(etcdctl(cluster, 0, "member", "promote", id))
           .containsPattern("Member +" + id + " promoted in cluster");
       assertThat(etcdctl(cluster, third, "member", "list", "-w", "table"))
-          .contains("| started |", " m2 |", cluster.peerUrl(third), "IS LEARNER")
+          .contains("| started |", " m2 |", cluster.member(third).peerUrl(), "IS LEARNER")
           .doesNotContain("true");
 
-      cluster.stop(third);
-      cluster.changePeerPort(third);
+      cluster.member(third).stop();
+      cluster.member(third).changePeerPort();
       assertThat(
-              etcdctl(cluster, 0, "member", "update", id, "--peer-urls=" + cluster.peerUrl(third)))
+              etcdctl(
+                  cluster,
+                  0,
+                  "member",
+                  "update",
+                  id,
+                  "--peer-urls=" + cluster.member(third).peerUrl()))
           .containsPattern("Member +" + id + " updated in cluster");
-      assertThat(etcdctl(cluster, 0, "member", "list")).contains(cluster.peerUrl(third));
+      assertThat(etcdctl(cluster, 0, "member", "list")).contains(cluster.member(third).peerUrl());
       assertThat(etcdctl(cluster, 0, "member", "remove", id))
           .containsPattern("Member +" + id + " removed from cluster");
       assertThat(etcdctl(cluster, 0, "member", "list").lines()).hasSize(2);
@@ -69,19 +78,19 @@ final class EtcdctlMembersTest {
     }
   }
 
-  private static void awaitHeld(TestCluster cluster, String id) {
+  private static void awaitHeld(Cluster cluster, String id) {
     cluster.await(
         () -> {
-          NodeStatus leader = cluster.member(cluster.leader()).node().status();
+          NodeStatus leader = cluster.awaitLeader().server().node().status();
           Long held =
               leader.matchIndex().get(new MemberId(Long.parseUnsignedLong(id, 16)).toNodeId());
           return held != null && held >= leader.lastIndex();
         });
   }
 
-  private String etcdctl(TestCluster cluster, int member, String... args) throws Exception {
+  private String etcdctl(Cluster cluster, int member, String... args) throws Exception {
     List<String> arguments =
-        new ArrayList<>(List.of("--endpoints=127.0.0.1:" + cluster.clientPort(member)));
+        new ArrayList<>(List.of("--endpoints=127.0.0.1:" + cluster.member(member).clientPort()));
     arguments.addAll(List.of(args));
     EtcdctlProcess.Output output = EtcdctlProcess.run(dir, arguments.toArray(String[]::new));
     return output.out() + output.err();

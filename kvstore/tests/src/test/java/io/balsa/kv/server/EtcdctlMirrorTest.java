@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.server.EtcdctlScript.Step;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class EtcdctlMirrorTest {
 
   @BeforeEach
   void needsEtcdctl() {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
   }
 
   @AfterEach
@@ -42,7 +43,7 @@ final class EtcdctlMirrorTest {
 
   @Test
   void mirrorsBetweenBalsaAndEtcd() throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
+    assumeTrue(TestClusters.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
     String etcd = startEtcd("from");
     String otherEtcd = startEtcd("to");
     String us = startBalsa("us");
@@ -52,15 +53,15 @@ final class EtcdctlMirrorTest {
   }
 
   private String startBalsa(String name) throws Exception {
-    TestCluster cluster = TestCluster.start(dir.resolve("ours-" + name), 1);
+    Cluster cluster = TestClusters.start(dir.resolve("ours-" + name), 1);
     clusters.add(cluster);
-    return "127.0.0.1:" + cluster.clientPort(0);
+    return "127.0.0.1:" + cluster.member(0).clientPort();
   }
 
   private String startEtcd(String name) throws Exception {
-    EtcdCluster cluster = EtcdCluster.start(dir.resolve("etcd-" + name), 1, List.of());
+    Cluster cluster = TestClusters.etcd(dir.resolve("etcd-" + name), 1, List.of());
     clusters.add(cluster);
-    return cluster.endpoint(0);
+    return cluster.member(0).endpoint();
   }
 
   /** Mirrors a prefix that no other mirror of these clusters uses. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.balsa.kv.server.EtcdctlScript.Step;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -50,7 +51,7 @@ final class EtcdctlTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void outputMatchesEtcd(Path script) throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), NO_ETCDCTL);
+    assumeTrue(TestClusters.isOnPath("etcdctl"), NO_ETCDCTL);
     assumeTrue(
         EtcdctlProcess.run(dir, "version").out().contains("API version: 3.4"),
         "skipped: the scripts contain the output of etcdctl 3.4");
@@ -94,10 +95,11 @@ final class EtcdctlTest {
   }
 
   private List<List<String>> runOnBalsa(List<String> flags, List<Step> steps) throws Exception {
-    try (TestCluster cluster =
-            TestCluster.start(dir.resolve("ours"), 3, flags.toArray(String[]::new));
+    try (Cluster cluster =
+            TestClusters.start(dir.resolve("ours"), 3, flags.toArray(String[]::new));
         EtcdctlRunner side =
-            new EtcdctlRunner(directory("ctl-ours"), 3, "127.0.0.1:" + cluster.clientPort(0))) {
+            new EtcdctlRunner(
+                directory("ctl-ours"), 3, "127.0.0.1:" + cluster.member(0).clientPort())) {
       return runAll(side, steps);
     }
   }
@@ -105,7 +107,7 @@ final class EtcdctlTest {
   private void runOnEtcdIfInstalled(
       List<String> flags, List<Step> steps, CompletableFuture<List<List<String>>> result) {
     try {
-      boolean isInstalled = EtcdCluster.isOnPath("etcd");
+      boolean isInstalled = TestClusters.isOnPath("etcd");
       result.complete(
           isInstalled ? runOnEtcd(flags, steps) : steps.stream().map(Step::etcdOutput).toList());
     } catch (Exception | AssertionError e) {
@@ -114,8 +116,9 @@ final class EtcdctlTest {
   }
 
   private List<List<String>> runOnEtcd(List<String> flags, List<Step> steps) throws Exception {
-    try (EtcdCluster cluster = EtcdCluster.start(dir.resolve("etcd"), 3, flags);
-        EtcdctlRunner side = new EtcdctlRunner(directory("ctl-etcd"), 3, cluster.endpoint(0))) {
+    try (Cluster cluster = TestClusters.etcd(dir.resolve("etcd"), 3, flags);
+        EtcdctlRunner side =
+            new EtcdctlRunner(directory("ctl-etcd"), 3, cluster.member(0).endpoint())) {
       return runAll(side, steps);
     }
   }

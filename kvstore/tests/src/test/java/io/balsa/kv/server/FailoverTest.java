@@ -11,6 +11,7 @@ import io.balsa.kv.proto.LeaseKeepAliveResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.model.NodeId;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -38,18 +39,18 @@ final class FailoverTest {
 
   @Test
   void clusterSurvivesLeaderStopAndRestart() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
-      int leader = cluster.leader();
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
+      int leader = cluster.awaitLeader().number();
       int follower = (leader + 1) % 3;
       put(cluster, follower, "before");
 
       // A graceful stop transfers leadership, so the next write doesn't wait for an election
       // timeout.
-      cluster.stop(leader);
+      cluster.member(leader).stop();
       put(cluster, follower, "without");
-      assertThat(cluster.leader()).isNotEqualTo(leader);
+      assertThat(cluster.awaitLeader().number()).isNotEqualTo(leader);
 
-      cluster.restart(leader);
+      cluster.member(leader).start();
       assertThat(read(cluster, leader)).isEqualTo("without");
     }
   }
@@ -57,7 +58,7 @@ final class FailoverTest {
   @Test
   void noPutFailsDuringLeadershipTransfer() throws Exception {
     // The long timeout prevents other elections on a busy machine.
-    try (TestCluster cluster = TestCluster.start(dir, 3, "--election-timeout=10000")) {
+    try (Cluster cluster = TestClusters.start(dir, 3, "--election-timeout=10000")) {
       AtomicBoolean isDone = new AtomicBoolean();
       List<CompletableFuture<Void>> writers =
           IntStream.range(0, 3 * WRITERS_PER_MEMBER)
@@ -67,16 +68,16 @@ final class FailoverTest {
                           () -> putUntil(isDone, cluster, i % 3), body -> new Thread(body).start()))
               .toList();
       for (int i = 0; i < TRANSFERS; i++) {
-        int leader = cluster.leader();
-        NodeId successor = cluster.member((leader + 1) % 3).node().status().self();
-        cluster.member(leader).node().transferLeadership(successor).join();
+        int leader = cluster.awaitLeader().number();
+        NodeId successor = cluster.member((leader + 1) % 3).server().node().status().self();
+        cluster.member(leader).server().node().transferLeadership(successor).join();
       }
       isDone.set(true);
       writers.forEach(CompletableFuture::join); // throws if a put failed
     }
   }
 
-  private static void putUntil(AtomicBoolean isDone, TestCluster cluster, int member) {
+  private static void putUntil(AtomicBoolean isDone, Cluster cluster, int member) {
     ManagedChannel channel = channelTo(cluster, member);
     try {
       PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
@@ -90,12 +91,12 @@ final class FailoverTest {
 
   @Test
   void fullyStoppedClusterRestartsWithItsData() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
       put(cluster, 0, "kept");
       for (int member = 0; member < 3; member++) {
-        cluster.stop(member);
+        cluster.member(member).stop();
       }
-      cluster.restartAll();
+      cluster.startAll();
       for (int member = 0; member < 3; member++) {
         assertThat(read(cluster, member)).isEqualTo("kept");
       }
@@ -105,8 +106,8 @@ final class FailoverTest {
   /** The client can then renew its lease through another member before the lease expires. */
   @Test
   void keepAliveStreamEndsWhenItsMemberHasNoLeader() throws Exception {
-    try (TestCluster cluster =
-        TestCluster.start(dir, 3, "--heartbeat-interval=10", "--election-timeout=100")) {
+    try (Cluster cluster =
+        TestClusters.start(dir, 3, "--heartbeat-interval=10", "--election-timeout=100")) {
       ManagedChannel channel = channelTo(cluster, 0);
       try {
         Metadata requireLeader = new Metadata();
@@ -132,8 +133,8 @@ final class FailoverTest {
                 })
             .onNext(LeaseKeepAliveRequest.newBuilder().setID(7).build());
         assertThat(renewed.get(30, TimeUnit.SECONDS).getID()).isEqualTo(7);
-        cluster.stop(1);
-        cluster.stop(2);
+        cluster.member(1).stop();
+        cluster.member(2).stop();
         assertThat(end.get(30, TimeUnit.SECONDS).getDescription())
             .isEqualTo(KvError.NO_LEADER.text());
       } finally {
@@ -142,7 +143,7 @@ final class FailoverTest {
     }
   }
 
-  private static void put(TestCluster cluster, int member, String value) throws Exception {
+  private static void put(Cluster cluster, int member, String value) throws Exception {
     ManagedChannel channel = channelTo(cluster, member);
     try {
       assertThat(
@@ -161,7 +162,7 @@ final class FailoverTest {
     }
   }
 
-  private static String read(TestCluster cluster, int member) throws Exception {
+  private static String read(Cluster cluster, int member) throws Exception {
     ManagedChannel channel = channelTo(cluster, member);
     try {
       RangeResponse range =
@@ -174,8 +175,8 @@ final class FailoverTest {
     }
   }
 
-  private static ManagedChannel channelTo(TestCluster cluster, int member) {
-    return NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(member))
+  private static ManagedChannel channelTo(Cluster cluster, int member) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(member).clientPort())
         .usePlaintext()
         .build();
   }

@@ -7,6 +7,8 @@ import io.balsa.kv.members.BootstrapInfo.Kind;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,34 +25,34 @@ final class ForceNewClusterTest {
 
   @Test
   void survivingMemberKeepsDataAndIgnoresFormerPeers() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
       long lastIndex;
       long originalClusterId;
-      try (MemberClient member = new MemberClient(cluster, cluster.leader())) {
+      try (MemberClient member = new MemberClient(cluster, cluster.awaitLeader().number())) {
         for (int i = 0; i < 100; i++) {
           member.put("key" + i, "acknowledged" + i);
         }
-        lastIndex = cluster.member(cluster.leader()).node().status().lastIndex();
+        lastIndex = cluster.awaitLeader().server().node().status().lastIndex();
         originalClusterId = member.memberList(false).getHeader().getClusterId();
       }
-      cluster.await(() -> cluster.member(0).node().status().lastIndex() >= lastIndex);
-      cluster.stop(1);
-      cluster.stop(2);
-      cluster.stop(0);
+      cluster.await(() -> cluster.member(0).server().node().status().lastIndex() >= lastIndex);
+      cluster.member(1).stop();
+      cluster.member(2).stop();
+      cluster.member(0).stop();
 
-      cluster.restart(0, FORCE);
+      cluster.member(0).start(FORCE);
       long newClusterId = assertServes(cluster, "alone");
       assertThat(newClusterId).isNotEqualTo(originalClusterId);
-      cluster.stop(0);
-      cluster.restart(0, FORCE); // the operator forgot to remove the flag
+      cluster.member(0).stop();
+      cluster.member(0).start(FORCE); // the operator forgot to remove the flag
       assertThat(assertServes(cluster, "still")).isEqualTo(newClusterId);
-      cluster.stop(0);
-      cluster.restart(0);
+      cluster.member(0).stop();
+      cluster.member(0).start();
       assertThat(assertServes(cluster, "settled")).isEqualTo(newClusterId);
 
       // The lost members return and form a quorum of the old cluster. The first member must ignore
       // them.
-      cluster.restartAll();
+      cluster.startAll();
       try (MemberClient other = new MemberClient(cluster, 1)) {
         other.put("split", "old cluster");
         assertThat(other.get("split")).isEqualTo("old cluster");
@@ -60,21 +62,21 @@ final class ForceNewClusterTest {
         assertThat(member.get("split")).isEqualTo("absent");
       }
       assertServes(cluster, "undisturbed");
-      assertThat(cluster.member(1).stopped().isDone()).as("member 1 stopped").isFalse();
+      assertThat(cluster.member(1).server().stopped().isDone()).as("member 1 stopped").isFalse();
       assertCanAddMember(cluster);
     }
   }
 
   /** Adds a member, which must receive the same data and member list. */
-  private static void assertCanAddMember(TestCluster cluster) throws Exception {
-    cluster.removeFromInitialCluster(1);
-    cluster.removeFromInitialCluster(2);
-    int added = cluster.reserveMember();
+  private static void assertCanAddMember(Cluster cluster) throws Exception {
+    cluster.exclude(cluster.member(1));
+    cluster.exclude(cluster.member(2));
+    int added = cluster.newMember().number();
     try (MemberClient member = new MemberClient(cluster, 0)) {
-      var unused = member.memberAdd(cluster.peerUrl(added), false);
+      var unused = member.memberAdd(cluster.member(added).peerUrl(), false);
     }
-    cluster.join(added);
-    cluster.awaitReady(added);
+    cluster.member(added).launch(ClusterMember.JOIN);
+    cluster.member(added).awaitReady();
     try (MemberClient member = new MemberClient(cluster, added)) {
       assertThat(member.get("key99")).isEqualTo("acknowledged99");
       assertThat(member.memberList(false).getMembersList())
@@ -84,7 +86,7 @@ final class ForceNewClusterTest {
   }
 
   /** Checks that the first member is alone, has all data and accepts a write. Returns the cluster's id. */
-  private static long assertServes(TestCluster cluster, String key) {
+  private static long assertServes(Cluster cluster, String key) {
     try (MemberClient member = new MemberClient(cluster, 0)) {
       for (int i = 0; i < 100; i++) {
         assertThat(member.get("key" + i)).isEqualTo("acknowledged" + i);
@@ -99,21 +101,21 @@ final class ForceNewClusterTest {
 
   @Test
   void interruptedForceNewClusterContinuesOnlyWithFlag() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
-      try (MemberClient member = new MemberClient(cluster, cluster.leader())) {
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
+      try (MemberClient member = new MemberClient(cluster, cluster.awaitLeader().number())) {
         member.put("key", "value");
       }
-      long lastIndex = cluster.member(cluster.leader()).node().status().lastIndex();
-      cluster.await(() -> cluster.member(0).node().status().lastIndex() >= lastIndex);
-      List.of(0, 1, 2).forEach(cluster::stop);
-      Path identity = cluster.dataDir(0).resolve("identity");
+      long lastIndex = cluster.awaitLeader().server().node().status().lastIndex();
+      cluster.await(() -> cluster.member(0).server().node().status().lastIndex() >= lastIndex);
+      List.of(0, 1, 2).forEach(i -> cluster.member(i).stop());
+      Path identity = cluster.member(0).dataDir().resolve("identity");
       MemberIdentity found = MemberIdentity.decode(Files.readAllBytes(identity));
       Files.write(identity, found.asOnlyMember(4711, Kind.FORCING).encode());
 
-      assertThatThrownBy(() -> KvServer.start(cluster.config(0)))
+      assertThatThrownBy(() -> KvServer.start(cluster.member(0).config()))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("a start with --force-new-cluster was interrupted");
-      cluster.restart(0, FORCE);
+      cluster.member(0).start(FORCE);
       try (MemberClient member = new MemberClient(cluster, 0)) {
         assertThat(member.get("key")).isEqualTo("value");
       }
@@ -124,10 +126,10 @@ final class ForceNewClusterTest {
 
   @Test
   void forceNewClusterFailsWithoutData() throws Exception {
-    TestCluster cluster = TestCluster.stopped(dir, 1);
-    assertThatThrownBy(() -> KvServer.start(cluster.config(0, FORCE)))
+    Cluster cluster = TestClusters.stopped(dir, 1);
+    assertThatThrownBy(() -> KvServer.start(cluster.member(0).config(FORCE)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("contains no member");
-    assertThat(cluster.dataDir(0)).doesNotExist();
+    assertThat(cluster.member(0).dataDir()).doesNotExist();
   }
 }

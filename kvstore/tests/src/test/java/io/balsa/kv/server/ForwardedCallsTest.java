@@ -12,6 +12,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.MemberStatus;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ForwardedCallsTest {
-  private TestCluster cluster;
+  private Cluster cluster;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3, "--advertise-client-urls=http://127.0.0.1:1");
+    cluster = TestClusters.start(dir, 3, "--advertise-client-urls=http://127.0.0.1:1");
   }
 
   @AfterAll
@@ -49,7 +50,7 @@ final class ForwardedCallsTest {
   @Test
   void followerReturnsTimeToLiveWithKeys() {
     try (MemberClient atFollower = new MemberClient(cluster, follower());
-        MemberClient atLeader = new MemberClient(cluster, cluster.leader())) {
+        MemberClient atLeader = new MemberClient(cluster, cluster.awaitLeader().number())) {
       long lease = atLeader.grant(60);
       ByteString key = ByteString.copyFromUtf8("k");
       var unused = atLeader.kv().put(PutRequest.newBuilder().setKey(key).setLease(lease).build());
@@ -63,12 +64,12 @@ final class ForwardedCallsTest {
   @Test
   void followerMovesLeadership() {
     int follower = follower();
-    long id = MemberId.of(cluster.member(follower).node().status().self()).value();
+    long id = MemberId.of(cluster.member(follower).server().node().status().self()).value();
     try (MemberClient client = new MemberClient(cluster, follower)) {
       var unused =
           AdminGrpc.newBlockingStub(client.channel())
               .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build());
-      assertThat(cluster.leader()).isEqualTo(follower);
+      assertThat(cluster.awaitLeader().number()).isEqualTo(follower);
     }
   }
 
@@ -83,6 +84,6 @@ final class ForwardedCallsTest {
   }
 
   private int follower() {
-    return (cluster.leader() + 1) % 3;
+    return (cluster.awaitLeader().number() + 1) % 3;
   }
 }

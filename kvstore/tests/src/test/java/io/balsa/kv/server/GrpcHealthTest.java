@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -26,17 +27,17 @@ final class GrpcHealthTest {
 
   @Test
   void healthIsServingFromReadyUntilStop() throws Exception {
-    try (TestCluster cluster = TestCluster.startFirstOf(dir, 3);
+    try (Cluster cluster = TestClusters.startFirstOf(dir, 3);
         MemberClient client = new MemberClient(cluster, 0)) {
       BlockingQueue<Object> received = watch(client, "");
       assertThat(next(received)).isEqualTo(ServingStatus.NOT_SERVING);
       assertThat(check(client, "")).isEqualTo(ServingStatus.NOT_SERVING);
 
-      cluster.restartAll();
+      cluster.startAll();
       assertThat(next(received)).isEqualTo(ServingStatus.SERVING);
       assertThat(check(client, "")).isEqualTo(ServingStatus.SERVING);
 
-      cluster.stop(0);
+      cluster.member(0).stop();
       assertThat(next(received)).isEqualTo(ServingStatus.NOT_SERVING);
       assertThat(next(received)).isEqualTo(KvError.SERVER_STOPPED.text());
       assertThat(received).isEmpty();
@@ -45,7 +46,7 @@ final class GrpcHealthTest {
 
   @Test
   void healthOfSingleServiceIsUnknown() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1);
+    try (Cluster cluster = TestClusters.start(dir, 1);
         MemberClient client = new MemberClient(cluster, 0)) {
       assertThatThrownBy(() -> check(client, "etcdserverpb.KV"))
           .isInstanceOfSatisfying(
@@ -53,7 +54,7 @@ final class GrpcHealthTest {
               e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.NOT_FOUND));
       BlockingQueue<Object> received = watch(client, "etcdserverpb.KV");
       assertThat(next(received)).isEqualTo(ServingStatus.SERVICE_UNKNOWN);
-      cluster.stop(0);
+      cluster.member(0).stop();
       assertThat(next(received)).isEqualTo(KvError.SERVER_STOPPED.text());
     }
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import java.nio.charset.StandardCharsets;
@@ -11,10 +12,10 @@ final class Jetcd {
   private Jetcd() {}
 
   /** Returns a client with the endpoints of all members. */
-  static Client connect(TestCluster cluster) {
-    String[] urls = new String[cluster.size()];
+  static Client connect(Cluster cluster) {
+    String[] urls = new String[cluster.allMembers().size()];
     for (int i = 0; i < urls.length; i++) {
-      urls[i] = cluster.clientUrl(i);
+      urls[i] = cluster.member(i).clientUrl();
     }
     return Client.builder().endpoints(urls).build();
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.Auth;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class JetcdAuthTest {
   @Test
   void usersAndRolesAreCreatedAndDeleted(@TempDir Path dir) throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3);
+    try (Cluster cluster = TestClusters.start(dir, 3);
         Client anyone = Jetcd.connect(cluster)) {
       rolesAndTheirPermissions(anyone.getAuthClient());
       usersAndTheirRoles(anyone.getAuthClient());
@@ -66,7 +67,7 @@ final class JetcdAuthTest {
         .hasStackTraceContaining("user name not found");
   }
 
-  private static void passwordsChange(TestCluster cluster, Client root) throws Exception {
+  private static void passwordsChange(Cluster cluster, Client root) throws Exception {
     join(root.getAuthClient().userChangePassword(bytes("ada"), bytes("new")));
     try (Client ada = as(cluster, "ada", "new")) {
       join(ada.getKVClient().put(bytes("a"), bytes("1")));
@@ -79,9 +80,12 @@ final class JetcdAuthTest {
     }
   }
 
-  private static Client as(TestCluster cluster, String user, String password) {
+  private static Client as(Cluster cluster, String user, String password) {
     return Client.builder()
-        .endpoints(cluster.clientUrl(0), cluster.clientUrl(1), cluster.clientUrl(2))
+        .endpoints(
+            cluster.member(0).clientUrl(),
+            cluster.member(1).clientUrl(),
+            cluster.member(2).clientUrl())
         .user(bytes(user))
         .password(bytes(password))
         .build();

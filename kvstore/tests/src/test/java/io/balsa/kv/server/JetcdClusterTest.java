@@ -4,6 +4,7 @@ import static io.balsa.kv.server.Jetcd.bytes;
 import static io.balsa.kv.server.Jetcd.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KeyValue;
@@ -36,12 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JetcdClusterTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private Client client;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     client = Jetcd.connect(cluster);
   }
 
@@ -209,10 +210,12 @@ final class JetcdClusterTest {
         .flatExtracting(Member::getClientURIs)
         .extracting(Object::toString)
         .containsExactlyInAnyOrder(
-            cluster.clientUrl(0), cluster.clientUrl(1), cluster.clientUrl(2));
+            cluster.member(0).clientUrl(),
+            cluster.member(1).clientUrl(),
+            cluster.member(2).clientUrl());
   }
 
   private Client clientOf(int member) {
-    return Client.builder().endpoints(cluster.clientUrl(member)).build();
+    return Client.builder().endpoints(cluster.member(member).clientUrl()).build();
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.KV;
@@ -35,13 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JetcdKvTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private Client client;
   private KV kv;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     client = Jetcd.connect(cluster);
     kv = client.getKVClient();
   }
@@ -185,7 +186,7 @@ final class JetcdKvTest {
     long third = put("old/a", "3");
     join(kv.compact(second));
     for (int i = 0; i < 3; i++) {
-      try (Client one = Client.builder().endpoints(cluster.clientUrl(i)).build()) {
+      try (Client one = Client.builder().endpoints(cluster.member(i).clientUrl()).build()) {
         assertThatThrownBy(
                 () ->
                     join(
@@ -211,7 +212,10 @@ final class JetcdKvTest {
   void namespaceAddsAndRemovesKeyPrefix() throws Exception {
     put("space/key", "outer");
     try (Client inside =
-        Client.builder().endpoints(cluster.clientUrl(0)).namespace(bytes("space/")).build()) {
+        Client.builder()
+            .endpoints(cluster.member(0).clientUrl())
+            .namespace(bytes("space/"))
+            .build()) {
       assertThat(join(inside.getKVClient().get(bytes("key"))).getKvs())
           .extracting(KeyValue::getKey, KeyValue::getValue)
           .containsExactly(tuple(bytes("key"), bytes("outer")));

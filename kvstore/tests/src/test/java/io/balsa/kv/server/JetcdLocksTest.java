@@ -5,6 +5,7 @@ import static io.balsa.kv.server.Jetcd.join;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Election;
@@ -30,17 +31,17 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JetcdLocksTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberClient plain;
   private Client one;
   private Client other;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     plain = new MemberClient(cluster, 2);
-    one = Client.builder().endpoints(cluster.clientUrl(0)).build();
-    other = Client.builder().endpoints(cluster.clientUrl(1)).build();
+    one = Client.builder().endpoints(cluster.member(0).clientUrl()).build();
+    other = Client.builder().endpoints(cluster.member(1).clientUrl()).build();
   }
 
   @AfterAll

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmRequest.AlarmAction;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Maintenance;
 import io.etcd.jetcd.maintenance.AlarmMember;
@@ -30,13 +31,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JetcdMaintenanceTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private Client client;
   private Maintenance maintenance;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     client = Jetcd.connect(cluster);
     maintenance = client.getMaintenanceClient();
   }
@@ -52,7 +53,7 @@ final class JetcdMaintenanceTest {
     join(client.getKVClient().put(bytes("status"), bytes("1")));
     Set<Long> leaders = new HashSet<>();
     for (int i = 0; i < 3; i++) {
-      StatusResponse status = join(maintenance.statusMember(cluster.clientUrl(i)));
+      StatusResponse status = join(maintenance.statusMember(cluster.member(i).clientUrl()));
       leaders.add(status.getLeader());
       assertThat(status.getVersion()).matches("3\\.\\d+\\.\\d+");
       assertThat(status.getDbSize()).isPositive();
@@ -74,10 +75,10 @@ final class JetcdMaintenanceTest {
     for (int i = 0; i < 3; i++) {
       int member = i;
       // A linearizable read waits until this member has applied the put.
-      try (Client one = Client.builder().endpoints(cluster.clientUrl(member)).build()) {
+      try (Client one = Client.builder().endpoints(cluster.member(member).clientUrl()).build()) {
         join(one.getKVClient().get(bytes("hash")));
       }
-      hashes.add(join(maintenance.hashKV(cluster.clientUrl(member), revision)).getHash());
+      hashes.add(join(maintenance.hashKV(cluster.member(member).clientUrl(), revision)).getHash());
     }
     assertThat(hashes).hasSize(1);
   }
@@ -85,13 +86,14 @@ final class JetcdMaintenanceTest {
   @Test
   void everyMemberCanBeDefragmented() throws Exception {
     for (int i = 0; i < 3; i++) {
-      assertThat(join(maintenance.defragmentMember(cluster.clientUrl(i)))).isNotNull();
+      assertThat(join(maintenance.defragmentMember(cluster.member(i).clientUrl()))).isNotNull();
     }
   }
 
   @Test
   void alarmsAreListedAndDisarmed() throws Exception {
-    long id = join(maintenance.statusMember(cluster.clientUrl(1))).getHeader().getMemberId();
+    long id =
+        join(maintenance.statusMember(cluster.member(1).clientUrl())).getHeader().getMemberId();
     try (MemberClient plain = new MemberClient(cluster, 1)) {
       plain
           .maintenance()
@@ -128,14 +130,15 @@ final class JetcdMaintenanceTest {
 
   @Test
   void moveLeaderTransfersLeadership() throws Exception {
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     int next = (leader + 1) % 3;
-    long target = join(maintenance.statusMember(cluster.clientUrl(next))).getHeader().getMemberId();
-    try (Client atLeader = Client.builder().endpoints(cluster.clientUrl(leader)).build()) {
+    long target =
+        join(maintenance.statusMember(cluster.member(next).clientUrl())).getHeader().getMemberId();
+    try (Client atLeader = Client.builder().endpoints(cluster.member(leader).clientUrl()).build()) {
       join(atLeader.getMaintenanceClient().moveLeader(target));
     }
-    cluster.await(() -> cluster.leader() == next);
-    assertThat(join(maintenance.statusMember(cluster.clientUrl(next))).getLeader())
+    cluster.await(() -> cluster.awaitLeader().number() == next);
+    assertThat(join(maintenance.statusMember(cluster.member(next).clientUrl())).getLeader())
         .isEqualTo(target);
   }
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class JetcdMembersTest {
   @Test
   void memberIsAddedUpdatedAndRemoved(@TempDir Path dir) throws Exception {
-    try (TestCluster members = TestCluster.start(dir, 3);
+    try (var members = TestClusters.start(dir, 3);
         Client client = Jetcd.connect(members)) {
       Cluster cluster = client.getClusterClient();
       List<URI> first = List.of(URI.create("http://127.0.0.1:1"));

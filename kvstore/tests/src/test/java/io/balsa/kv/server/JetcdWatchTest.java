@@ -4,6 +4,7 @@ import static io.balsa.kv.server.Jetcd.bytes;
 import static io.balsa.kv.server.Jetcd.join;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Lease;
@@ -35,13 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class JetcdWatchTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private Client client;
   private Watch watch;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     client = Jetcd.connect(cluster);
     watch = client.getWatchClient();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.InputStream;
@@ -41,14 +42,14 @@ final class JsonGatewayTest {
   private static final int MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 
   @TempDir private static Path dir;
-  private static TestCluster cluster;
+  private static Cluster cluster;
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
   }
 
   @AfterAll
@@ -98,7 +99,7 @@ final class JsonGatewayTest {
         http.newWebSocketBuilder()
             .subprotocols("Bearer", "unused-token")
             .buildAsync(
-                URI.create(cluster.clientUrl(0).replace("http", "ws") + "/v3/watch"),
+                URI.create(cluster.member(0).clientUrl().replace("http", "ws") + "/v3/watch"),
                 new MessageQueue(messages))
             .get(20, TimeUnit.SECONDS);
     assertThat(socket.getSubprotocol()).isEqualTo("Bearer");
@@ -146,7 +147,9 @@ final class JsonGatewayTest {
             HttpResponse.BodyHandlers.ofString());
     assertThat(answer.statusCode()).isEqualTo(200);
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .usePlaintext()
+            .build();
     try {
       AuthClient client = new AuthClient(channel).withToken(token);
       assertThat(client.kv().range(RangeRequest.newBuilder().setKey(KEY).build()).hasHeader())
@@ -269,7 +272,7 @@ final class JsonGatewayTest {
 
   @Test
   void connectionServesPipelinedRequests() throws Exception {
-    try (Socket socket = new Socket("127.0.0.1", cluster.clientPort(0))) {
+    try (Socket socket = new Socket("127.0.0.1", cluster.member(0).clientPort())) {
       socket.setSoTimeout(20_000);
       String keepAlive =
           "POST /v3/kv/range HTTP/1.1\r\nHost: x\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}";
@@ -284,7 +287,7 @@ final class JsonGatewayTest {
   @Test
   void disconnectCancelsWatch() throws Exception {
     double before = canceledWatches();
-    try (Socket socket = new Socket("127.0.0.1", cluster.clientPort(0))) {
+    try (Socket socket = new Socket("127.0.0.1", cluster.member(0).clientPort())) {
       OutputStream out = socket.getOutputStream();
       String body = "{\"create_request\":{\"key\":\"c2lsZW50\"}}";
       out.write(
@@ -423,7 +426,8 @@ final class JsonGatewayTest {
 
   private static HttpRequest.Builder request(String path) {
     return HttpRequest.newBuilder(
-            URI.create(cluster.clientUrl(0) + path.replace("[", "%5B").replace("]", "%5D")))
+            URI.create(
+                cluster.member(0).clientUrl() + path.replace("[", "%5B").replace("]", "%5D")))
         .timeout(Duration.ofSeconds(60));
   }
 }

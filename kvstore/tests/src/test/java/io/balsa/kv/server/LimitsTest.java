@@ -23,6 +23,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -48,13 +49,13 @@ final class LimitsTest {
   private static final int ENVELOPE_BYTES = 512 * 1024;
   private static final int CALLS_MAX = 3;
 
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberClient client;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
     cluster =
-        TestCluster.start(
+        TestClusters.start(
             dir,
             1,
             "--max-request-bytes=" + REQUEST_BYTES_MAX,

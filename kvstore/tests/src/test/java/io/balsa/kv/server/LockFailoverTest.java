@@ -9,6 +9,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
 import io.balsa.kv.proto.lock.UnlockRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -22,8 +23,8 @@ final class LockFailoverTest {
 
   @Test
   void waiterKeepsQueuePositionAfterReconnect() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3)) {
-      int leader = cluster.leader();
+    try (Cluster cluster = TestClusters.start(dir, 3)) {
+      int leader = cluster.awaitLeader().number();
       int stays = (leader + 1) % 3;
       try (MemberClient atLeader = new MemberClient(cluster, leader);
           MemberClient atFollower = new MemberClient(cluster, stays)) {
@@ -35,7 +36,7 @@ final class LockFailoverTest {
             atFollower.lockAsync().lock(request(atFollower.grant(60)));
         cluster.await(() -> atFollower.queue("job").size() == 3);
 
-        cluster.stop(leader);
+        cluster.member(leader).stop();
         assertThatThrownBy(() -> cutOff.get(30, TimeUnit.SECONDS))
             .hasMessageContaining(KvError.SERVER_STOPPED.text());
 

@@ -9,6 +9,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
 import io.balsa.kv.proto.lock.UnlockRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,12 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class LockTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private final List<MemberClient> clients = new ArrayList<>();
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     for (int member = 0; member < 3; member++) {
       clients.add(new MemberClient(cluster, member));
     }

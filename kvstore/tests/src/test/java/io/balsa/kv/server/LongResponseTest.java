@@ -8,6 +8,7 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -34,12 +35,12 @@ final class LongResponseTest {
 
   @TempDir private Path dir;
   private final List<ByteString> values = new ArrayList<>();
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberClient client;
 
   @BeforeEach
   void fill() throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
     client = new MemberClient(cluster, 0);
     Random random = new Random(1);
     for (long total = 0; total < BYTES; total += values.get(values.size() - 1).size()) {
@@ -64,7 +65,7 @@ final class LongResponseTest {
   }
 
   private String metrics() {
-    try (var page = URI.create(cluster.clientUrl(0) + "/metrics").toURL().openStream()) {
+    try (var page = URI.create(cluster.member(0).clientUrl() + "/metrics").toURL().openStream()) {
       return new String(page.readAllBytes(), StandardCharsets.UTF_8);
     } catch (Exception e) {
       throw new AssertionError(e);

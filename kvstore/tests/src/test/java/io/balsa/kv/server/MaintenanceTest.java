@@ -23,6 +23,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,7 +46,7 @@ final class MaintenanceTest {
 
   @Test
   void alarmBlocksWritesOnEveryMemberUntilDisarmed() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3);
+    try (Cluster cluster = TestClusters.start(dir, 3);
         MemberClient first = new MemberClient(cluster, 0)) {
       first.put("a", "1");
       long id = status(first).getHeader().getMemberId();
@@ -58,21 +59,21 @@ final class MaintenanceTest {
           assertThat(alarm(member, AlarmAction.GET, 0, AlarmType.CORRUPT)).isEmpty();
           assertThat(status(member).getErrorsList())
               .containsExactly("memberID:" + Long.toUnsignedString(id) + " alarm:NOSPACE");
-          long last = cluster.member(i).node().status().lastIndex();
+          long last = cluster.member(i).server().node().status().lastIndex();
           assertFails(KvError.NO_SPACE, () -> member.put("a", "2"));
           assertFails(
               KvError.NO_SPACE,
               () -> member.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()));
-          assertThat(cluster.member(i).node().status().lastIndex())
+          assertThat(cluster.member(i).server().node().status().lastIndex())
               .as("last log index after the rejected requests")
               .isEqualTo(last);
           assertThat(member.get("a")).isEqualTo("1");
-          assertThat(health(cluster.clientPort(i)))
+          assertThat(health(cluster.member(i).clientPort()))
               .isEqualTo("{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}");
         }
       }
-      cluster.stop(2);
-      cluster.restart(2);
+      cluster.member(2).stop();
+      cluster.member(2).start();
       try (MemberClient last = new MemberClient(cluster, 2)) {
         assertFails(KvError.NO_SPACE, () -> last.put("a", "2"));
         assertThat(alarm(last, AlarmAction.DEACTIVATE, id, AlarmType.NOSPACE)).hasSize(1);
@@ -90,7 +91,7 @@ final class MaintenanceTest {
 
   @Test
   void corruptAlarmAllowsOnlyReadsAndMaintenance() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1);
+    try (Cluster cluster = TestClusters.start(dir, 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       final long now = member.put("a", "1");
       alarm(member, AlarmAction.ACTIVATE, 0, AlarmType.CORRUPT);
@@ -108,7 +109,7 @@ final class MaintenanceTest {
 
   @Test
   void fullStoreRecoversAfterDeleteAndCompaction() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 3, "--quota-backend-bytes=4000000");
+    try (Cluster cluster = TestClusters.start(dir, 3, "--quota-backend-bytes=4000000");
         MemberClient member = new MemberClient(cluster, 1)) {
       fill(member);
       assertThat(alarm(member, AlarmAction.GET, 0, AlarmType.NOSPACE)).isNotEmpty();
@@ -123,8 +124,8 @@ final class MaintenanceTest {
 
   @Test
   void manualDisarmKeepsAlarmAfterDefragmentation() throws Exception {
-    try (TestCluster cluster =
-            TestCluster.start(
+    try (Cluster cluster =
+            TestClusters.start(
                 dir, 1, "--quota-backend-bytes=4000000", "--balsa-manual-nospace-disarm");
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member);
@@ -143,7 +144,7 @@ final class MaintenanceTest {
 
   @Test
   void downgradeResponsesMatchEtcd() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1);
+    try (Cluster cluster = TestClusters.start(dir, 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       for (String odd : List.of("", "3", "v3.5", "3.x", "3.5.0.0")) {
         assertFails(
@@ -169,7 +170,7 @@ final class MaintenanceTest {
 
   @Test
   void hashChangesWithEveryWrite() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1);
+    try (Cluster cluster = TestClusters.start(dir, 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       member.put("a", "1");
       int before = member.maintenance().hash(HashRequest.getDefaultInstance()).getHash();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
@@ -25,16 +26,16 @@ final class MajorityStartTest {
 
   @Test
   void majorityServesWritesAndMissingMemberJoinsLater() throws Exception {
-    try (TestCluster cluster = TestCluster.startFirstOf(dir, 3, FLAGS)) {
-      cluster.restart(1);
-      cluster.awaitReady(0);
+    try (Cluster cluster = TestClusters.startFirstOf(dir, 3, FLAGS)) {
+      cluster.member(1).start();
+      cluster.member(0).awaitReady();
       try (MemberClient client = new MemberClient(cluster, 0)) {
         client.put("k", "before");
       }
 
-      cluster.restart(2);
+      cluster.member(2).start();
       cluster.await(() -> isVoter(cluster, 2));
-      cluster.stop(0);
+      cluster.member(0).stop();
       try (MemberClient client = new MemberClient(cluster, 2)) {
         assertThat(client.get("k")).isEqualTo("before");
         client.put("k", "after");
@@ -43,10 +44,10 @@ final class MajorityStartTest {
   }
 
   /** Returns whether all running members know that this member counts towards the quorum. */
-  private static boolean isVoter(TestCluster cluster, int member) {
-    NodeId id = cluster.member(member).node().status().self();
-    for (int i = 0; i < cluster.size(); i++) {
-      Membership membership = cluster.member(i).node().status().membership();
+  private static boolean isVoter(Cluster cluster, int member) {
+    NodeId id = cluster.member(member).server().node().status().self();
+    for (int i = 0; i < cluster.allMembers().size(); i++) {
+      Membership membership = cluster.member(i).server().node().status().membership();
       if (membership.isJoint() || !membership.voters().contains(id)) {
         return false;
       }
@@ -56,7 +57,7 @@ final class MajorityStartTest {
 
   @Test
   void logNamesMissingMembers() throws Exception {
-    ServerConfig config = TestCluster.stopped(dir, 3).config(0);
+    ServerConfig config = TestClusters.stopped(dir, 3).member(0).config();
     BootstrapInfo origin = BootstrapInfo.initial(config.initialCluster());
     InitialMembersLog log =
         new InitialMembersLog(origin, config.initialCluster(), BootstrapQuorum.MAJORITY);

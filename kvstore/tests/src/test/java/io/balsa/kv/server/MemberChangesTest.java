@@ -17,6 +17,8 @@ import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.server.directory.RemovedException;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.NodeStatus;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -47,7 +49,7 @@ final class MemberChangesTest {
 
   /** Started by each test. */
   @SuppressWarnings("NullAway.Init")
-  private TestCluster cluster;
+  private Cluster cluster;
 
   private final Map<Integer, MemberClient> clients = new ConcurrentHashMap<>();
 
@@ -92,28 +94,28 @@ final class MemberChangesTest {
 
   @Test
   void strictCheckProtectsQuorumUntilFailedMemberIsReplaced() throws Exception {
-    cluster = TestCluster.start(dir, 3, "--strict-reconfig-check=true");
+    cluster = TestClusters.start(dir, 3, "--strict-reconfig-check=true");
     long unused = client(0).put("k", "v");
     long dead = id(2);
-    cluster.stop(2);
+    cluster.member(2).stop();
     assertFails(KvError.UNHEALTHY_CLUSTER, () -> client(0).memberAdd("http://127.0.0.1:1", false));
     assertFails(KvError.UNHEALTHY_CLUSTER, () -> client(0).memberRemove(id(1)));
     assertThat(client(0).memberRemove(dead).getMembersList()).hasSize(2);
-    cluster.removeFromInitialCluster(2);
-    int added = cluster.reserveMember();
+    cluster.exclude(cluster.member(2));
+    int added = cluster.newMember().number();
     // Waits until the other two have been connected for five seconds.
     Ctl.expectSuccess(
         "member",
         "join",
-        "--endpoints=" + cluster.clientUrl(0),
+        "--endpoints=" + cluster.member(0).clientUrl(),
         "--name=m" + added,
-        "--initial-advertise-peer-urls=" + cluster.peerUrl(added),
-        "--data-dir=" + cluster.dataDir(added));
-    cluster.join(added);
-    cluster.awaitReady(added);
+        "--initial-advertise-peer-urls=" + cluster.member(added).peerUrl(),
+        "--data-dir=" + cluster.member(added).dataDir());
+    cluster.member(added).launch(ClusterMember.JOIN);
+    cluster.member(added).awaitReady();
     awaitVoters(3);
     assertThat(id(added)).isNotEqualTo(dead);
-    cluster.stop(0);
+    cluster.member(0).stop();
     assertThat(client(added).get("k")).isEqualTo("v");
     assertThat(client(1).put("k", "w")).isPositive();
   }
@@ -122,30 +124,30 @@ final class MemberChangesTest {
   @Test
   void restartedMemberAcceptsLeaderAddedMeanwhile() throws Exception {
     start(5);
-    cluster.stop(4);
+    cluster.member(4).stop();
     assertThat(client(0).memberRemove(id(3)).getMembersList()).hasSize(4);
-    cluster.stop(3);
-    cluster.removeFromInitialCluster(3);
+    cluster.member(3).stop();
+    cluster.exclude(cluster.member(3));
     int added = addVoter(0);
     awaitVoters(5);
     MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(id(added)).build();
-    var moved = client(cluster.leader()).maintenance().moveLeader(move);
+    var moved = client(cluster.awaitLeader().number()).maintenance().moveLeader(move);
     assertThat(moved).isNotNull();
-    cluster.await(() -> cluster.leader() == added);
+    cluster.await(() -> cluster.awaitLeader().number() == added);
     assertThat(client(added).put("k", "v")).isPositive();
 
-    cluster.restart(4);
+    cluster.member(4).start();
     assertThat(client(4).get("k")).isEqualTo("v");
     assertThat(names(4)).hasSize(5);
-    assertThat(cluster.leader()).isEqualTo(added);
+    assertThat(cluster.awaitLeader().number()).isEqualTo(added);
   }
 
   @Test
   void learnerIsPromotedOnlyAfterCatchingUp() throws Exception {
     start(1);
     long unused = client(0).put("k", "v");
-    int learner = cluster.reserveMember();
-    var added = client(0).memberAdd(cluster.peerUrl(learner), true);
+    int learner = cluster.newMember().number();
+    var added = client(0).memberAdd(cluster.member(learner).peerUrl(), true);
     long id = added.getMember().getID();
     assertThat(added.getMember().getIsLearner()).isTrue();
     assertThat(added.getMembersList()).hasSize(2);
@@ -154,8 +156,8 @@ final class MemberChangesTest {
     assertFails(KvError.MEMBER_NOT_LEARNER, () -> client(0).memberPromote(id(0)));
     assertFails(KvError.MEMBER_NOT_FOUND, () -> client(0).memberPromote(77));
 
-    cluster.join(learner);
-    cluster.awaitReady(learner);
+    cluster.member(learner).launch(ClusterMember.JOIN);
+    cluster.member(learner).awaitReady();
     assertFails(KvError.NOT_SUPPORTED_FOR_LEARNER, () -> client(learner).put("k", "w"));
     assertFails(KvError.NOT_SUPPORTED_FOR_LEARNER, () -> client(learner).get("k"));
     assertFails(KvError.NOT_SUPPORTED_FOR_LEARNER, () -> client(learner).memberList(true));
@@ -167,7 +169,7 @@ final class MemberChangesTest {
     // A learner remains a learner when its URL changes.
     var moved = client(0).memberUpdate(id, "http://127.0.0.1:1");
     assertThat(moved.getMembersList()).filteredOn(Member::getIsLearner).hasSize(1);
-    var back = client(0).memberUpdate(id, cluster.peerUrl(learner));
+    var back = client(0).memberUpdate(id, cluster.member(learner).peerUrl());
     assertThat(back.getMembersList()).hasSize(2);
 
     promoteWhenReady(0, id);
@@ -178,12 +180,12 @@ final class MemberChangesTest {
   @Test
   void followerForwardsPromotionToLeader() throws Exception {
     start(2);
-    int learner = cluster.reserveMember();
-    long id = client(0).memberAdd(cluster.peerUrl(learner), true).getMember().getID();
-    int follower = 1 - cluster.leader();
+    int learner = cluster.newMember().number();
+    long id = client(0).memberAdd(cluster.member(learner).peerUrl(), true).getMember().getID();
+    int follower = 1 - cluster.awaitLeader().number();
     assertFails(KvError.LEARNER_NOT_READY, () -> client(follower).memberPromote(id));
-    cluster.join(learner);
-    cluster.awaitReady(learner);
+    cluster.member(learner).launch(ClusterMember.JOIN);
+    cluster.member(learner).awaitReady();
     promoteWhenReady(follower, id);
     awaitVoters(3);
   }
@@ -191,19 +193,19 @@ final class MemberChangesTest {
   @Test
   void removedLeaderTransfersLeadershipAndStops() throws Exception {
     start(3);
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     int other = (leader + 1) % 3;
     long id = id(leader);
-    KvServer old = cluster.member(leader);
+    KvServer old = cluster.member(leader).server();
     assertThat(client(leader).memberRemove(id).getMembersList()).hasSize(2);
     assertThatThrownBy(() -> old.stopped().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(RemovedException.class)
         .hasMessageContaining("the member has been permanently removed from the cluster");
-    cluster.stop(leader);
+    cluster.member(leader).stop();
     long unused = client(other).put("k", "v");
-    assertThat(cluster.leader()).isNotEqualTo(leader);
-    assertThatThrownBy(() -> cluster.restart(leader)).isInstanceOf(RemovedException.class);
+    assertThat(cluster.awaitLeader().number()).isNotEqualTo(leader);
+    assertThatThrownBy(() -> cluster.member(leader).start()).isInstanceOf(RemovedException.class);
     assertFails(KvError.MEMBER_NOT_FOUND, () -> client(other).memberRemove(id));
   }
 
@@ -211,16 +213,16 @@ final class MemberChangesTest {
   void memberRemovedWhileDownStopsAfterRestart() throws Exception {
     start(3);
     long id = id(2);
-    cluster.stop(2);
+    cluster.member(2).stop();
     assertThat(client(0).memberRemove(id).getMembersList()).hasSize(2);
-    KvServer back = KvServer.start(cluster.config(2));
+    KvServer back = KvServer.start(cluster.member(2).config());
     try {
       assertThatThrownBy(() -> back.stopped().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
           .hasCauseInstanceOf(RemovedException.class);
     } finally {
       back.close();
     }
-    assertThatThrownBy(() -> KvServer.start(cluster.config(2)))
+    assertThatThrownBy(() -> KvServer.start(cluster.member(2).config()))
         .isInstanceOf(RemovedException.class);
   }
 
@@ -228,17 +230,17 @@ final class MemberChangesTest {
   void readdedUrlsGetNewMemberId() throws Exception {
     start(3);
     long before = id(2);
-    KvServer old = cluster.member(2);
+    KvServer old = cluster.member(2).server();
     assertThat(client(0).memberRemove(before).getMembersList()).hasSize(2);
     assertThatThrownBy(() -> old.stopped().get(TIMEOUT_SECONDS, TimeUnit.SECONDS))
         .hasCauseInstanceOf(RemovedException.class);
-    cluster.stop(2);
-    long first = client(0).memberAdd(cluster.peerUrl(2), false).getMember().getID();
+    cluster.member(2).stop();
+    long first = client(0).memberAdd(cluster.member(2).peerUrl(), false).getMember().getID();
     assertThat(client(0).memberRemove(first).getMembersList()).hasSize(2);
-    long again = client(0).memberAdd(cluster.peerUrl(2), false).getMember().getID();
+    long again = client(0).memberAdd(cluster.member(2).peerUrl(), false).getMember().getID();
     assertThat(List.of(before, first, again)).doesNotHaveDuplicates();
-    cluster.join(2, "--data-dir=" + dir.resolve("again"));
-    cluster.awaitReady(2);
+    cluster.member(2).launch(ClusterMember.JOIN, "--data-dir=" + dir.resolve("again"));
+    cluster.member(2).awaitReady();
     awaitVoters(3);
     assertThat(id(2)).isEqualTo(again);
   }
@@ -247,19 +249,20 @@ final class MemberChangesTest {
   void memberIsReachableAtUpdatedUrl() throws Exception {
     start(3);
     long id = id(2);
-    cluster.stop(2);
-    cluster.changePeerPort(2);
-    assertThat(client(0).memberUpdate(id, cluster.peerUrl(2)).getMembersList()).hasSize(3);
-    cluster.restart(2);
-    cluster.stop(0);
+    cluster.member(2).stop();
+    cluster.member(2).changePeerPort();
+    assertThat(client(0).memberUpdate(id, cluster.member(2).peerUrl()).getMembersList()).hasSize(3);
+    cluster.member(2).start();
+    cluster.member(0).stop();
     long unused = client(2).put("k", "v"); // succeeds only if members 1 and 2 are connected
-    cluster.restart(0);
+    cluster.member(0).start();
     assertThat(client(0).get("k")).isEqualTo("v");
     assertThat(client(0).memberList(true).getMembersList())
         .filteredOn(member -> member.getID() == id)
         .singleElement()
         .satisfies(
-            member -> assertThat(member.getPeerURLsList()).containsExactly(cluster.peerUrl(2)));
+            member ->
+                assertThat(member.getPeerURLsList()).containsExactly(cluster.member(2).peerUrl()));
   }
 
   @Test
@@ -272,15 +275,15 @@ final class MemberChangesTest {
     awaitVoters(3);
     long founder = id(0);
     assertThat(client(third).memberRemove(founder).getMembersList()).hasSize(2);
-    cluster.stop(0);
-    cluster.removeFromInitialCluster(0);
+    cluster.member(0).stop();
+    cluster.exclude(cluster.member(0));
     List<Member> before = client(second).memberList(true).getMembersList();
-    cluster.stop(second);
-    cluster.stop(third);
-    cluster.restartAll();
+    cluster.member(second).stop();
+    cluster.member(third).stop();
+    cluster.startAll();
     assertThat(client(second).memberList(true).getMembersList()).isEqualTo(before);
     assertThat(client(third).get("k")).isEqualTo("v");
-    assertThatThrownBy(() -> cluster.restart(0)).isInstanceOf(RemovedException.class);
+    assertThatThrownBy(() -> cluster.member(0).start()).isInstanceOf(RemovedException.class);
   }
 
   /** As kubeadm does it. None of the members has flushed its state since the cluster had one member. */
@@ -291,8 +294,8 @@ final class MemberChangesTest {
     int third = addVoter(0);
     long unused = client(third).put("k", "v");
     List<Member> before = client(0).memberList(true).getMembersList();
-    cluster.cutPower();
-    cluster.restartAll();
+    TestClusters.cutPower(cluster);
+    cluster.startAll();
     for (int i = 0; i < 3; i++) {
       assertThat(client(i).get("k")).isEqualTo("v");
       assertThat(client(i).memberList(true).getMembersList()).isEqualTo(before);
@@ -302,17 +305,17 @@ final class MemberChangesTest {
   @Test
   void learnerFollowsClusterWhoseMembersWereAllReplaced() throws Exception {
     start(1);
-    int learner = cluster.reserveMember();
-    var unused = client(0).memberAdd(cluster.peerUrl(learner), true);
-    cluster.join(learner);
-    cluster.awaitReady(learner);
-    cluster.stop(learner);
+    int learner = cluster.newMember().number();
+    var unused = client(0).memberAdd(cluster.member(learner).peerUrl(), true);
+    cluster.member(learner).launch(ClusterMember.JOIN);
+    cluster.member(learner).awaitReady();
+    cluster.member(learner).stop();
     int successor = addVoter(0);
     assertThat(client(successor).memberRemove(id(0)).getMembersList()).hasSize(2);
-    cluster.stop(0);
+    cluster.member(0).stop();
     assertThat(client(successor).put("k", "v")).isPositive();
 
-    cluster.restart(learner);
+    cluster.member(learner).start();
     RangeRequest own = MemberClient.rangeRequest("k").toBuilder().setSerializable(true).build();
     assertThat(client(learner).kv().range(own).getCount()).isEqualTo(1);
   }
@@ -320,19 +323,21 @@ final class MemberChangesTest {
   @Test
   void newMemberWaitsForItsClusterToStart() throws Exception {
     start(1);
-    int added = cluster.reserveMember();
-    var unused = client(0).memberAdd(cluster.peerUrl(added), false);
-    cluster.stop(0);
+    int added = cluster.newMember().number();
+    var unused = client(0).memberAdd(cluster.member(added).peerUrl(), false);
+    cluster.member(0).stop();
     CompletableFuture<Void> joining;
     try (ServerSocket failing =
-        new ServerSocket(cluster.peerPort(0), 1, InetAddress.getLoopbackAddress())) {
+        new ServerSocket(cluster.member(0).peerPort(), 1, InetAddress.getLoopbackAddress())) {
       joining =
-          CompletableFuture.runAsync(() -> cluster.join(added), task -> new Thread(task).start());
+          CompletableFuture.runAsync(
+              () -> cluster.member(added).launch(ClusterMember.JOIN),
+              task -> new Thread(task).start());
       failing.accept().close();
     }
-    cluster.restart(0);
+    cluster.member(0).start();
     joining.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    cluster.awaitReady(added);
+    cluster.member(added).awaitReady();
   }
 
   @Test
@@ -343,11 +348,11 @@ final class MemberChangesTest {
     assertFails(KvError.NOT_ENOUGH_STARTED_MEMBERS, () -> client(0).memberRemove(id(0)));
     assertThat(
             Ctl.expectSuccess(
-                    "member", "list", "-w", "table", "--endpoints=" + cluster.clientUrl(0))
+                    "member", "list", "-w", "table", "--endpoints=" + cluster.member(0).clientUrl())
                 .err())
         .contains(new MemberId(added.getMember().getID()) + " is a pending voter");
-    cluster.stop(0);
-    cluster.restart(0);
+    cluster.member(0).stop();
+    cluster.member(0).start();
     assertThat(client(0).get("k")).isEqualTo("v");
   }
 
@@ -385,7 +390,7 @@ final class MemberChangesTest {
 
   @Test
   void unstartedMemberDoesNotBlockQuorum() throws Exception {
-    cluster = TestCluster.start(dir, 1, "--strict-reconfig-check=true");
+    cluster = TestClusters.start(dir, 1, "--strict-reconfig-check=true");
     long absent = client(0).memberAdd("http://127.0.0.1:1", false).getMember().getID();
     long unused = client(0).put("k", "v");
     assertThat(client(0).memberList(true).getMembersList())
@@ -406,7 +411,7 @@ final class MemberChangesTest {
 
   @Test
   void strictReconfigCheckCanBeDisabled() throws Exception {
-    cluster = TestCluster.start(dir, 1, "--max-learners=2");
+    cluster = TestClusters.start(dir, 1, "--max-learners=2");
     for (int i = 1; i <= 3; i++) {
       assertThat(client(0).memberAdd("http://127.0.0.1:" + i, false).getMembersList())
           .hasSize(1 + i);
@@ -427,7 +432,8 @@ final class MemberChangesTest {
     assertFails(KvError.MEMBER_BAD_URLS, () -> client(0).memberAdd("http://a:1/path", false));
     assertFails(KvError.MEMBER_BAD_URLS, () -> client(0).memberAdd("mailto:a", false));
     assertFails(KvError.MEMBER_BAD_URLS, () -> client(0).memberUpdate(id(0), "a:1"));
-    assertFails(KvError.PEER_URL_EXISTS, () -> client(0).memberAdd(cluster.peerUrl(0), false));
+    assertFails(
+        KvError.PEER_URL_EXISTS, () -> client(0).memberAdd(cluster.member(0).peerUrl(), false));
     assertFails(KvError.MEMBER_NOT_FOUND, () -> client(0).memberUpdate(5, "http://a:1"));
     assertFails(KvError.MEMBER_NOT_FOUND, () -> client(0).memberRemove(5));
   }
@@ -435,35 +441,43 @@ final class MemberChangesTest {
   @Test
   void joinFailsForUnexpectedOrBootstrappedMember() throws Exception {
     start(2);
-    int unexpected = cluster.reserveMember();
+    int unexpected = cluster.newMember().number();
     startRefused(unexpected, "member count is unequal");
     long id = client(0).memberAdd("http://127.0.0.1:1", false).getMember().getID();
-    startRefused(unexpected, "PeerURLs: no match found for member (m2, [" + cluster.peerUrl(2));
-    assertThat(client(0).memberUpdate(id, cluster.peerUrl(unexpected)).getMembersList()).hasSize(3);
-    cluster.join(unexpected);
-    cluster.awaitReady(unexpected);
-    cluster.stop(unexpected);
+    startRefused(
+        unexpected, "PeerURLs: no match found for member (m2, [" + cluster.member(2).peerUrl());
+    assertThat(client(0).memberUpdate(id, cluster.member(unexpected).peerUrl()).getMembersList())
+        .hasSize(3);
+    cluster.member(unexpected).launch(ClusterMember.JOIN);
+    cluster.member(unexpected).awaitReady();
+    cluster.member(unexpected).stop();
     // The member has lost its disk.
     startRefused(unexpected, "member " + new MemberId(id) + " has already been bootstrapped");
     long founder = id(1);
-    cluster.stop(1);
-    assertThatThrownBy(() -> cluster.restart(1, "--data-dir=" + dir.resolve("blank")))
+    cluster.member(1).stop();
+    assertThatThrownBy(() -> cluster.member(1).start("--data-dir=" + dir.resolve("blank")))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("member " + new MemberId(founder) + " has already been bootstrapped");
-    cluster.stop(0);
+    cluster.member(0).stop();
     assertThatThrownBy(
             () ->
-                cluster.join(
-                    unexpected,
-                    "--data-dir=" + dir.resolve("refused"),
-                    "--heartbeat-interval=10",
-                    "--election-timeout=50"))
+                cluster
+                    .member(unexpected)
+                    .launch(
+                        ClusterMember.JOIN,
+                        "--data-dir=" + dir.resolve("refused"),
+                        "--heartbeat-interval=10",
+                        "--election-timeout=50"))
         .hasMessageContaining("cannot fetch cluster info from peer urls");
     assertThat(dir.resolve("refused")).doesNotExist();
   }
 
   private void startRefused(int member, String message) {
-    assertThatThrownBy(() -> cluster.join(member, "--data-dir=" + dir.resolve("refused")))
+    assertThatThrownBy(
+            () ->
+                cluster
+                    .member(member)
+                    .launch(ClusterMember.JOIN, "--data-dir=" + dir.resolve("refused")))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(message)
         .message()
@@ -472,16 +486,17 @@ final class MemberChangesTest {
   }
 
   private void start(int size) throws Exception {
-    cluster = TestCluster.start(dir, size, FAST_ELECTIONS);
+    cluster = TestClusters.start(dir, size, FAST_ELECTIONS);
   }
 
   /** Adds a member and waits until it is ready. It may become a voter later. */
   private int addVoter(int through) throws Exception {
-    int added = cluster.reserveMember();
-    assertThat(client(through).memberAdd(cluster.peerUrl(added), false).getMember().getID())
+    int added = cluster.newMember().number();
+    assertThat(
+            client(through).memberAdd(cluster.member(added).peerUrl(), false).getMember().getID())
         .isNotZero();
-    cluster.join(added);
-    cluster.awaitReady(added);
+    cluster.member(added).launch(ClusterMember.JOIN);
+    cluster.member(added).awaitReady();
     return added;
   }
 
@@ -489,7 +504,7 @@ final class MemberChangesTest {
     // The leader may receive the last acknowledgement after the learner is ready.
     cluster.await(
         () -> {
-          NodeStatus leader = cluster.member(cluster.leader()).node().status();
+          NodeStatus leader = cluster.awaitLeader().server().node().status();
           Long held = leader.matchIndex().get(new MemberId(id).toNodeId());
           return held != null && held >= leader.lastIndex();
         });
@@ -499,7 +514,7 @@ final class MemberChangesTest {
   private void awaitVoters(int count) {
     cluster.await(
         () -> {
-          NodeStatus status = cluster.member(cluster.leader()).node().status();
+          NodeStatus status = cluster.awaitLeader().server().node().status();
           return status.membership().voters().size() == count && !status.membership().isJoint();
         });
   }
@@ -509,7 +524,7 @@ final class MemberChangesTest {
   }
 
   private long id(int member) {
-    return MemberId.of(cluster.member(member).node().status().self()).value();
+    return MemberId.of(cluster.member(member).server().node().status().self()).value();
   }
 
   private List<String> names(int member) {

@@ -28,6 +28,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.election.ElectionGrpc;
 import io.balsa.kv.proto.lock.LockGrpc;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -42,9 +43,9 @@ public final class MemberClient implements AutoCloseable {
 
   private final ManagedChannel channel;
 
-  public MemberClient(TestCluster cluster, int member) {
+  public MemberClient(Cluster cluster, int member) {
     this.channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(member))
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(member).clientPort())
             .usePlaintext()
             .maxInboundMessageSize(Integer.MAX_VALUE)
             // A small window limits the data in flight to a slow client.

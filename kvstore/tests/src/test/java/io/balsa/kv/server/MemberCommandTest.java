@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.state.store.FileTree;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,30 +21,31 @@ final class MemberCommandTest {
 
   @Test
   void joinAddsMemberOnceAndPrintsItsSettings() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
-      int second = cluster.reserveMember();
-      List<String> join = join(cluster, second, "--initial-cluster=m0=" + cluster.peerUrl(0));
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
+      int second = cluster.newMember().number();
+      List<String> join =
+          join(cluster, second, "--initial-cluster=m0=" + cluster.member(0).peerUrl());
       Ctl first = Ctl.expectSuccess(join.toArray(String[]::new));
       assertThat(first.err()).contains("added member m1 to the cluster, which now has 2 members");
       assertThat(first.out())
           .isEqualTo(
               "ETCD_INITIAL_CLUSTER_STATE=existing%nETCD_INITIAL_CLUSTER='m1=%s,m0=%s'%n"
-                  .formatted(cluster.peerUrl(1), cluster.peerUrl(0)));
+                  .formatted(cluster.member(1).peerUrl(), cluster.member(0).peerUrl()));
       Ctl repeated = Ctl.expectSuccess(join.toArray(String[]::new));
       assertThat(repeated.err()).contains("already in the member list");
       assertThat(repeated.out()).isEqualTo(first.out());
 
-      cluster.join(second);
-      cluster.awaitReady(second);
+      cluster.member(second).launch(ClusterMember.JOIN);
+      cluster.member(second).awaitReady();
       Ctl started = Ctl.expectSuccess(join.toArray(String[]::new));
       assertThat(started.err()).contains("nothing to prepare");
       assertThat(started.out()).isEmpty();
 
       replaceAsDocumented(cluster, second);
-      cluster.join(second);
-      cluster.awaitReady(second);
+      cluster.member(second).launch(ClusterMember.JOIN);
+      cluster.member(second).awaitReady();
 
-      String endpoint = "--endpoints=" + cluster.clientUrl(0);
+      String endpoint = "--endpoints=" + cluster.member(0).clientUrl();
       Ctl.expectSuccess("member", "remove", "m1", endpoint);
       Ctl.expectFailure("the cluster has no member m1", "member", "remove", "m1", endpoint);
       Ctl.expectSuccess("member", "remove", "m1", "--ignore-not-found", endpoint);
@@ -50,7 +53,7 @@ final class MemberCommandTest {
   }
 
   /** Runs the commands for replacing a member in docs/store/operations.md, in which n3 is the member. */
-  private static void replaceAsDocumented(TestCluster cluster, int member) throws IOException {
+  private static void replaceAsDocumented(Cluster cluster, int member) throws IOException {
     String page = Files.readString(Path.of("../../docs/store/operations.md"));
     String begin = "<!-- example:replace-member -->\n```\n";
     int start = page.indexOf(begin) + begin.length();
@@ -59,16 +62,16 @@ final class MemberCommandTest {
         page.substring(start, page.indexOf("```", start))
             .replace("\\\n", "")
             .replace("n3", "m" + member)
-            .replace("/var/lib/balsa", cluster.dataDir(member).toString())
-            .replace("http://10.0.0.1:2379", cluster.clientUrl(0))
-            .replace("http://10.0.0.3:2380", cluster.peerUrl(member))
+            .replace("/var/lib/balsa", cluster.member(member).dataDir().toString())
+            .replace("http://10.0.0.1:2379", cluster.member(0).clientUrl())
+            .replace("http://10.0.0.3:2380", cluster.member(member).peerUrl())
             .lines()
             .filter(line -> line.startsWith("balsactl "))
             .toList();
     assertThat(commands).hasSize(2);
     Ctl.expectSuccess(arguments(commands.get(0)));
-    cluster.stop(member);
-    FileTree.delete(cluster.dataDir(member));
+    cluster.member(member).stop();
+    FileTree.delete(cluster.member(member).dataDir());
     assertThat(Ctl.expectSuccess(arguments(commands.get(1))).out())
         .startsWith("ETCD_INITIAL_CLUSTER_STATE=existing\n");
   }
@@ -79,7 +82,7 @@ final class MemberCommandTest {
 
   @Test
   void joinRefusesToReplaceMemberWhoseDataIsMissing() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
       List<String> join = join(cluster, 0, "--data-dir=" + dir.resolve("empty"));
       Ctl.expectFailure(
           "If the data is lost, run 'balsactl member remove", join.toArray(String[]::new));
@@ -88,27 +91,27 @@ final class MemberCommandTest {
 
   @Test
   void joinStartsClusterIfNoneResponds() {
-    try (TestCluster cluster = TestCluster.stopped(dir, 3)) {
+    try (Cluster cluster = TestClusters.stopped(dir, 3)) {
       List<String> initial = join(cluster, 1, "--initial-cluster=" + cluster.initialCluster());
       assertThat(Ctl.expectSuccess(initial.toArray(String[]::new)).out())
           .isEqualTo(
               "ETCD_INITIAL_CLUSTER_STATE=new%nETCD_INITIAL_CLUSTER='%s'%n"
                   .formatted(cluster.initialCluster()));
-      List<String> later = join(cluster, 2, "--initial-cluster=m0=" + cluster.peerUrl(0));
+      List<String> later = join(cluster, 2, "--initial-cluster=m0=" + cluster.member(0).peerUrl());
       Ctl.expectFailure("m2 isn't one of the initial members", later.toArray(String[]::new));
     }
   }
 
-  private static List<String> join(TestCluster cluster, int member, String flag) {
+  private static List<String> join(Cluster cluster, int member, String flag) {
     return List.of(
         "member",
         "join",
-        "--endpoints=" + cluster.clientUrl(0),
+        "--endpoints=" + cluster.member(0).clientUrl(),
         "--name=m" + member,
-        "--initial-advertise-peer-urls=" + cluster.peerUrl(member),
+        "--initial-advertise-peer-urls=" + cluster.member(member).peerUrl(),
         flag.startsWith("--data-dir")
             ? "--initial-cluster="
-            : "--data-dir=" + cluster.dataDir(member),
+            : "--data-dir=" + cluster.member(member).dataDir(),
         flag);
   }
 }

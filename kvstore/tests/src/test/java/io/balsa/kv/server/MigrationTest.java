@@ -17,6 +17,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -47,23 +48,23 @@ final class MigrationTest {
 
   @Test
   void runningClusterMovesWithoutLosingWrites() throws Exception {
-    try (TestCluster source = TestCluster.start(dir.resolve("source"), 1)) {
-      migrate(source.clientUrl(0));
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1)) {
+      migrate(source.member(0).clientUrl());
     }
   }
 
   @Test
   void runningEtcdMovesWithoutLosingWrites() throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcd"), "there is no etcd on the PATH");
-    try (EtcdCluster source = EtcdCluster.start(dir.resolve("source"), 1, List.of())) {
-      migrate("http://" + source.endpoint(0));
+    assumeTrue(TestClusters.isOnPath("etcd"), "there is no etcd on the PATH");
+    try (Cluster source = TestClusters.etcd(dir.resolve("source"), 1, List.of())) {
+      migrate("http://" + source.member(0).endpoint());
     }
   }
 
   private void migrate(String sourceUrl) throws Exception {
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(sourceUrl.replace("http://", "")).usePlaintext().build();
-    TestCluster standby = TestCluster.stopped(dir.resolve("standby"), 1);
+    Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1);
     try {
       AuthClient source = new AuthClient(channel);
       long snapshotRevision = fill(source);
@@ -84,11 +85,14 @@ final class MigrationTest {
           "--standby",
           "--name=m0",
           "--initial-cluster=" + standby.initialCluster(),
-          "--initial-advertise-peer-urls=" + standby.peerUrl(0),
-          "--data-dir=" + standby.dataDir(0));
-      standby.restartAll();
+          "--initial-advertise-peer-urls=" + standby.member(0).peerUrl(),
+          "--data-dir=" + standby.member(0).dataDir());
+      standby.startAll();
       String[] migrate = {
-        "migrate", "--from=" + sourceUrl, "--endpoints=" + standby.clientUrl(0), "--dry-run"
+        "migrate",
+        "--from=" + sourceUrl,
+        "--endpoints=" + standby.member(0).clientUrl(),
+        "--dry-run"
       };
       try (MemberClient target = new MemberClient(standby, 0)) {
         MemberClient.assertFails(KvError.STANDBY, () -> target.put("key", "too early"));
@@ -108,16 +112,16 @@ final class MigrationTest {
   }
 
   /** The command connects again after the standby cluster was down, and can be interrupted. */
-  private static void followThroughRestart(AuthClient source, TestCluster standby, String[] follow)
+  private static void followThroughRestart(AuthClient source, Cluster standby, String[] follow)
       throws Exception {
     Thread follower = new Thread(() -> Ctl.run(follow), "follower");
     follower.start();
     try (MemberClient target = new MemberClient(standby, 0)) {
       standby.await(() -> target.get("leased").equals("after the snapshot"));
     }
-    standby.stop(0);
+    standby.member(0).stop();
     var unused = source.kv().put(put("key", "while the standby cluster is down"));
-    standby.restart(0);
+    standby.member(0).start();
     try (MemberClient target = new MemberClient(standby, 0)) {
       standby.await(() -> target.get("key").startsWith("while"));
     }
@@ -127,7 +131,7 @@ final class MigrationTest {
 
   /** @param from the revision of the snapshot */
   private static void checkPromotion(
-      AuthClient source, TestCluster standby, MemberClient target, long from, String[] migrate)
+      AuthClient source, Cluster standby, MemberClient target, long from, String[] migrate)
       throws Exception {
     BlockingQueue<WatchResponse> watched = watch(target, from + 1);
     CompletableFuture<Integer> writer =
@@ -169,7 +173,7 @@ final class MigrationTest {
   }
 
   private static void finishAfterConfirmation(
-      TestCluster standby, String[] migrate, CompletableFuture<Integer> writer) throws Exception {
+      Cluster standby, String[] migrate, CompletableFuture<Integer> writer) throws Exception {
     List<String> confirmed = new ArrayList<>(List.of(migrate));
     confirmed.add("--confirm");
     Ctl refused = Ctl.run(InputStream.nullInputStream(), Map.of(), confirmed);

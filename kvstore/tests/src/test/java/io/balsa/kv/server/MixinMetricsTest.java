@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -38,17 +39,17 @@ final class MixinMetricsTest {
 
   @Test
   void memberExposesAllMetricsOfEtcdsMixin(@TempDir Path dir) throws Exception {
-    try (TestCluster cluster = TestCluster.stopped(dir, 2);
+    try (Cluster cluster = TestClusters.stopped(dir, 2);
         KvServer first =
             KvServer.start(
-                cluster.config(0, "--metrics=extensive", "--balsa-prefix-quotas=key=1MiB"),
+                cluster.member(0).config("--metrics=extensive", "--balsa-prefix-quotas=key=1MiB"),
                 FREQUENT_CHECKS);
-        KvServer second = KvServer.start(cluster.config(1), FREQUENT_CHECKS);
+        KvServer second = KvServer.start(cluster.member(1).config(), FREQUENT_CHECKS);
         MemberClient client = new MemberClient(cluster, 0)) {
       first.ready().get(30, TimeUnit.SECONDS);
       second.ready().get(30, TimeUnit.SECONDS);
       client.put("key", "value");
-      URI metrics = URI.create(cluster.clientUrl(0) + "/metrics");
+      URI metrics = URI.create(cluster.member(0).clientUrl() + "/metrics");
       cluster.await(() -> read(metrics).contains(RTT));
 
       List<String> lines = read(metrics).lines().filter(line -> !line.startsWith("#")).toList();

@@ -6,6 +6,10 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
+import io.balsa.kv.testkit.cluster.CertificateAuthority.Identity;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
@@ -29,29 +33,29 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class MonitoredMemberTest {
   @TempDir private static Path dir;
-  private static TestCluster cluster;
-  private static TestAuthority authority;
+  private static Cluster cluster;
+  private static CertificateAuthority authority;
   private static HttpClient http;
   private static String metricsAddress;
   private static String httpUrl;
 
   @BeforeAll
   static void start() throws Exception {
-    authority = new TestAuthority(dir, "authority");
-    TestAuthority.Certificate member = authority.issue("member");
+    authority = new CertificateAuthority(dir.resolve("authority"), "authority");
+    Identity member = authority.issue("member", "CN=member,O=test");
     SslContext context =
         SslContextBuilder.forClient()
             .sslProvider(SslProvider.JDK)
-            .trustManager(authority.file().toFile())
+            .trustManager(authority.certificate().toFile())
             .build();
     http = HttpClient.newBuilder().sslContext(((JdkSslContext) context).context()).build();
     metricsAddress = freeAddress();
     httpUrl = "https://" + freeAddress();
     cluster =
-        TestCluster.start(
+        TestClusters.start(
             dir,
             1,
-            "--cert-file=" + member.file(),
+            "--cert-file=" + member.certificate(),
             "--key-file=" + member.key(),
             "--listen-metrics-urls=http://" + metricsAddress + ",https://" + metricsAddress,
             "--listen-client-http-urls=" + httpUrl,
@@ -61,7 +65,7 @@ final class MonitoredMemberTest {
   }
 
   private static String freeAddress() {
-    return "127.0.0.1:" + TestPorts.next();
+    return "127.0.0.1:" + FreePorts.take();
   }
 
   @AfterAll
@@ -87,7 +91,7 @@ final class MonitoredMemberTest {
   @Test
   void httpIsServedOnItsOwnPort() throws Exception {
     assertThat(get(httpUrl + "/version").statusCode()).isEqualTo(200);
-    HttpResponse<String> misdirected = get(cluster.clientUrl(0) + "/version");
+    HttpResponse<String> misdirected = get(cluster.member(0).clientUrl() + "/version");
     assertThat(misdirected.statusCode()).isEqualTo(421);
     assertThat(misdirected.body()).contains(httpUrl);
   }
@@ -96,8 +100,9 @@ final class MonitoredMemberTest {
   @Test
   void historyIsCompactedWhileAuthenticationIsOn() throws Exception {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0))
-            .sslContext(GrpcSslContexts.forClient().trustManager(authority.file().toFile()).build())
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .sslContext(
+                GrpcSslContexts.forClient().trustManager(authority.certificate().toFile()).build())
             .build();
     try {
       AuthClient root = new AuthClient(channel).enableAuth();

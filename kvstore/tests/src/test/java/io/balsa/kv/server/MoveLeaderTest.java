@@ -12,6 +12,7 @@ import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class MoveLeaderTest {
-  private TestCluster cluster;
+  private Cluster cluster;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
   }
 
   @AfterAll
@@ -42,7 +43,7 @@ final class MoveLeaderTest {
   @Test
   void leaderTransfersLeadershipToRequestedMember() {
     for (int round = 0; round < 3; round++) {
-      int leader = cluster.leader();
+      int leader = cluster.awaitLeader().number();
       int target = (leader + 1) % 3;
       try (MemberClient atLeader = new MemberClient(cluster, leader);
           MemberClient atTarget = new MemberClient(cluster, target)) {
@@ -51,44 +52,44 @@ final class MoveLeaderTest {
         assertThat(moved.hasHeader()).isFalse();
         StatusResponse status = atLeader.maintenance().status(StatusRequest.getDefaultInstance());
         assertThat(status.getLeader()).isEqualTo(targetId);
-        assertThat(cluster.leader()).isEqualTo(target);
+        assertThat(cluster.awaitLeader().number()).isEqualTo(target);
       }
     }
   }
 
   @Test
   void transferToCurrentLeaderChangesNothing() {
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     try (MemberClient atLeader = new MemberClient(cluster, leader)) {
       assertThat(move(atLeader, idOf(atLeader)).hasHeader()).isFalse();
-      assertThat(cluster.leader()).isEqualTo(leader);
+      assertThat(cluster.awaitLeader().number()).isEqualTo(leader);
     }
   }
 
   @Test
   void transferRequiresLeaderAndKnownMember() {
-    int leader = cluster.leader();
+    int leader = cluster.awaitLeader().number();
     try (MemberClient atLeader = new MemberClient(cluster, leader);
         MemberClient atFollower = new MemberClient(cluster, (leader + 1) % 3)) {
       assertFails(KvError.NOT_LEADER, atFollower, idOf(atFollower));
       assertFails(KvError.NOT_LEADER, atFollower, 12345); // A follower doesn't check the target.
       assertFails(KvError.BAD_LEADER_TRANSFEREE, atLeader, 12345);
       assertFails(KvError.BAD_LEADER_TRANSFEREE, atLeader, 0);
-      assertThat(cluster.leader()).isEqualTo(leader);
+      assertThat(cluster.awaitLeader().number()).isEqualTo(leader);
     }
   }
 
   @Test
   void transferToStoppedMemberTimesOut(@TempDir Path other) throws Exception {
-    try (TestCluster three = TestCluster.start(other, 3)) {
-      int leader = three.leader();
+    try (Cluster three = TestClusters.start(other, 3)) {
+      int leader = three.awaitLeader().number();
       int down = (leader + 1) % 3;
-      long downId = MemberId.of(three.member(down).node().status().self()).value();
-      three.stop(down);
+      long downId = MemberId.of(three.member(down).server().node().status().self()).value();
+      three.member(down).stop();
       try (MemberClient atLeader = new MemberClient(three, leader)) {
         assertFails(KvError.LEADER_TRANSFER_TIMEOUT, atLeader, downId);
       }
-      assertThat(three.leader()).isEqualTo(leader);
+      assertThat(three.awaitLeader().number()).isEqualTo(leader);
     }
   }
 
@@ -112,8 +113,8 @@ final class MoveLeaderTest {
             };
           }
         };
-    try (TestCluster one = TestCluster.stopped(other, 1);
-        KvServer server = KvServer.start(one.config(0, "--bcrypt-cost=4"), lagging)) {
+    try (Cluster one = TestClusters.stopped(other, 1);
+        KvServer server = KvServer.start(one.member(0).config("--bcrypt-cost=4"), lagging)) {
       server.ready().get();
       AuthClient anonymous = new AuthClient(server.channel());
       anonymous.addUser("root");

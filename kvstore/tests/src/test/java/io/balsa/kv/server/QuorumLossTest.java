@@ -11,6 +11,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -36,17 +37,19 @@ final class QuorumLossTest {
       RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = TestCluster.start(dir, 3, "--heartbeat-interval=10", "--election-timeout=100");
-    cluster.stop(1);
-    cluster.stop(2);
-    cluster.await(() -> cluster.member(0).node().status().leader().isEmpty());
+    cluster = TestClusters.start(dir, 3, "--heartbeat-interval=10", "--election-timeout=100");
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    cluster.await(() -> cluster.member(0).server().node().status().leader().isEmpty());
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .usePlaintext()
+            .build();
   }
 
   @AfterEach
@@ -92,7 +95,7 @@ final class QuorumLossTest {
   private HttpResponse<String> get(String path) throws Exception {
     return HttpClient.newHttpClient()
         .send(
-            HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + path)).build(),
+            HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + path)).build(),
             HttpResponse.BodyHandlers.ofString());
   }
 

@@ -12,6 +12,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -45,9 +46,10 @@ final class QuotaTest {
         .send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  private static String metrics(TestCluster cluster) {
+  private static String metrics(Cluster cluster) {
     try {
-      return send(HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/metrics"))).body();
+      return send(HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/metrics")))
+          .body();
     } catch (Exception e) {
       throw new AssertionError(e);
     }
@@ -55,7 +57,7 @@ final class QuotaTest {
 
   @Test
   void fullPrefixAcceptsOnlyWritesThatDoNotEnlargeIt() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS);
+    try (Cluster cluster = TestClusters.start(dir, 1, QUOTAS);
         MemberClient client = new MemberClient(cluster, 0)) {
       client.put("ada/1", value(45));
       client.put("ada/2", value(45));
@@ -84,7 +86,7 @@ final class QuotaTest {
 
   @Test
   void rejectedWritesDoNotCountTowardsTheQuotaOfTheStore() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS, "--quota-backend-bytes=1500000");
+    try (Cluster cluster = TestClusters.start(dir, 1, QUOTAS, "--quota-backend-bytes=1500000");
         MemberClient client = new MemberClient(cluster, 0)) {
       for (int put = 0; put < 20; put++) {
         assertFails(KvError.PREFIX_QUOTA_EXCEEDED, () -> client.put("ada/1", value(1_000_000)));
@@ -94,12 +96,12 @@ final class QuotaTest {
 
   @Test
   void quotaCoversKeysThatExistedBeforeIt() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
       try (MemberClient client = new MemberClient(cluster, 0)) {
         client.put("ada/1", value(995));
       }
-      cluster.stop(0);
-      cluster.restart(0, QUOTAS);
+      cluster.member(0).stop();
+      cluster.member(0).start(QUOTAS);
       cluster.await(
           () -> metrics(cluster).contains("balsa_prefix_used_bytes{prefix=\"ada/\"} 1000"));
       try (MemberClient client = new MemberClient(cluster, 0)) {
@@ -111,7 +113,7 @@ final class QuotaTest {
 
   @Test
   void userWithoutPermissionLearnsNothingAboutSizes() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1, QUOTAS);
+    try (Cluster cluster = TestClusters.start(dir, 1, QUOTAS);
         MemberClient client = new MemberClient(cluster, 0)) {
       client.put("shared", value(4));
       AuthClient anonymous = new AuthClient(client.channel());
@@ -126,8 +128,8 @@ final class QuotaTest {
 
   @Test
   void eachUserHasItsOwnRateLimit() throws Exception {
-    try (TestCluster cluster =
-            TestCluster.start(dir, 1, "--balsa-client-rate-limits=*=1,root=unlimited");
+    try (Cluster cluster =
+            TestClusters.start(dir, 1, "--balsa-client-rate-limits=*=1,root=unlimited");
         MemberClient client = new MemberClient(cluster, 0)) {
       AuthClient anonymous = new AuthClient(client.channel());
       AuthClient root = anonymous.enableAuth();
@@ -160,10 +162,10 @@ final class QuotaTest {
 
   @Test
   void jsonRequestsCountTowardsTheSameLimit() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1, "--balsa-client-rate-limits=*=1");
+    try (Cluster cluster = TestClusters.start(dir, 1, "--balsa-client-rate-limits=*=1");
         MemberClient client = new MemberClient(cluster, 0)) {
       HttpRequest.Builder range =
-          HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/v3/kv/range"))
+          HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/v3/kv/range"))
               .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"YQ==\"}"));
       assertThat(send(range).statusCode()).isEqualTo(200);
       assertThat(List.of(1, 2, 3))

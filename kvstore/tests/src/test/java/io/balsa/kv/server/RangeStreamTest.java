@@ -16,6 +16,7 @@ import io.balsa.kv.proto.RangeRequest.SortOrder;
 import io.balsa.kv.proto.RangeRequest.SortTarget;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RangeStreamResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -35,13 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class RangeStreamTest {
   private static final int KEYS = 60;
 
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberClient client;
   private long half;
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
     client = new MemberClient(cluster, 0);
     for (int i = 0; i < KEYS; i++) {
       long revision = put(String.format("big/%03d", i), 100_000);
@@ -130,7 +131,7 @@ final class RangeStreamTest {
 
   @Test
   void streamFailsWhenItsRevisionIsCompacted(@TempDir Path dir) throws Exception {
-    try (TestCluster other = TestCluster.start(dir, 1);
+    try (Cluster other = TestClusters.start(dir, 1);
         MemberClient slow = new MemberClient(other, 0)) {
       long last = 0;
       for (int i = 0; i < KEYS; i++) {

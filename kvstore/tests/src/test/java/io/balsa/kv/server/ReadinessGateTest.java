@@ -14,6 +14,7 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.admin.AdminGrpc;
 import io.balsa.kv.proto.election.ElectionGrpc;
 import io.balsa.kv.proto.lock.LockGrpc;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -47,11 +48,11 @@ final class ReadinessGateTest {
       MemberClient.rangeRequest("k").toBuilder().setSerializable(true).build();
 
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
 
   @BeforeEach
   void startOneOfThree() throws Exception {
-    cluster = TestCluster.startFirstOf(dir, 3, FAST);
+    cluster = TestClusters.startFirstOf(dir, 3, FAST);
   }
 
   @AfterEach
@@ -67,7 +68,8 @@ final class ReadinessGateTest {
         String name = method.getFullMethodName();
         calls.put(name, callEmpty(client.channel(), method, new Metadata()));
         calls.put(
-            name + " in process", callEmpty(cluster.member(0).channel(), method, new Metadata()));
+            name + " in process",
+            callEmpty(cluster.member(0).server().channel(), method, new Metadata()));
       }
       HttpResponse<String> json =
           send(
@@ -97,14 +99,14 @@ final class ReadinessGateTest {
       assertThat(response.body()).as(probe).contains(WAITS);
     }
 
-    cluster.restartAll();
+    cluster.startAll();
     assertThat(send(request("/metrics")).body()).contains("\nbalsa_server_ready 1");
     assertThat(send(request("/readyz")).statusCode()).isEqualTo(200);
   }
 
   @Test
   void goClientGetsTheTextAfterWhichItRepeatsWrites() throws Exception {
-    Channel channel = cluster.member(0).channel();
+    Channel channel = cluster.member(0).server().channel();
 
     assertThat(callEmpty(channel, KVGrpc.getPutMethod(), goClient()).get().getDescription())
         .isEqualTo("there is no connection available");
@@ -117,26 +119,30 @@ final class ReadinessGateTest {
 
   @Test
   void balsactlSaysWhy() {
-    String endpoint = "--endpoints=" + cluster.clientUrl(0);
+    String endpoint = "--endpoints=" + cluster.member(0).clientUrl();
     Ctl.expectFailure(WAITS, "get", "k", endpoint, "--command-timeout=30s");
     Ctl.expectFailure(
-        WAITS, "get", "k", endpoint + "," + cluster.clientUrl(1), "--command-timeout=30s");
+        WAITS, "get", "k", endpoint + "," + cluster.member(1).clientUrl(), "--command-timeout=30s");
   }
 
   @Test
   void balsactlContinuesWithNextEndpoint(@TempDir Path other) throws Exception {
-    try (TestCluster ready = TestCluster.start(other, 1)) {
-      String endpoints = "--endpoints=" + cluster.clientUrl(0) + "," + ready.clientUrl(0);
+    try (Cluster ready = TestClusters.start(other, 1)) {
+      String endpoints =
+          "--endpoints=" + cluster.member(0).clientUrl() + "," + ready.member(0).clientUrl();
       Ctl.expectSuccess("put", "k", "v", endpoints, "--command-timeout=30s");
     }
   }
 
   @Test
   void runningWatchAndLockSkipMemberThatIsNotReady(@TempDir Path other) throws Exception {
-    try (TestCluster ready = TestCluster.start(other, 3)) {
+    try (Cluster ready = TestClusters.start(other, 3)) {
       String endpoints =
           "--endpoints=%s,%s,%s"
-              .formatted(ready.clientUrl(0), cluster.clientUrl(0), ready.clientUrl(1));
+              .formatted(
+                  ready.member(0).clientUrl(),
+                  cluster.member(0).clientUrl(),
+                  ready.member(1).clientUrl());
       StringWriter events = new StringWriter();
       StringWriter held = new StringWriter();
       InputStream none = InputStream.nullInputStream();
@@ -146,8 +152,8 @@ final class ReadinessGateTest {
       try {
         ready.await(() -> events.toString().contains("PUT") && held.toString().contains("job/"));
 
-        ready.stop(0);
-        ready.leader();
+        ready.member(0).stop();
+        ready.awaitLeader().number();
         lock.interrupt(); // Releases the lock.
 
         ready.await(() -> events.toString().contains("DELETE"));
@@ -160,20 +166,20 @@ final class ReadinessGateTest {
 
   @Test
   void heldCallIsCheckedAgainstTheUsersThatTheMemberHasMissed() throws Exception {
-    cluster.restartAll();
-    cluster.stop(0);
+    cluster.startAll();
+    cluster.member(0).stop();
     try (MemberClient other = new MemberClient(cluster, 1)) {
-      cluster.leader();
+      cluster.awaitLeader().number();
       other.put("k", "secret");
       var unused = new AuthClient(other.channel()).enableAuth();
     }
-    cluster.stop(1);
-    cluster.stop(2);
-    cluster.restartWithoutWaiting(0);
-    Channel channel = cluster.member(0).channel();
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    cluster.member(0).launch();
+    Channel channel = cluster.member(0).server().channel();
     CompletableFuture<Status> read = call(channel, KVGrpc.getRangeMethod(), LOCAL_READ);
 
-    cluster.restartWithoutWaiting(1);
+    cluster.member(1).launch();
     while (read.get().getCode() == Status.Code.UNAVAILABLE) {
       read = call(channel, KVGrpc.getRangeMethod(), LOCAL_READ);
     }
@@ -183,15 +189,16 @@ final class ReadinessGateTest {
 
   @Test
   void memberServesItsReplayedStateWithoutLeaderOnRequest(@TempDir Path other) throws Exception {
-    try (TestCluster idle = TestCluster.start(other, 3)) {
-      int follower = (idle.leader() + 1) % 3;
+    try (Cluster idle = TestClusters.start(other, 3)) {
+      int follower = (idle.awaitLeader().number() + 1) % 3;
       try (MemberClient client = new MemberClient(idle, follower)) {
         client.put("k", "v");
       }
       for (int i = 0; i < 3; i++) {
-        idle.stop((follower + i) % 3);
+        idle.member((follower + i) % 3).stop();
       }
-      try (KvServer alone = KvServer.start(idle.config(follower, "--balsa-serve-after-replay"))) {
+      try (KvServer alone =
+          KvServer.start(idle.member(follower).config("--balsa-serve-after-replay"))) {
         idle.await(() -> call(alone.channel(), KVGrpc.getRangeMethod(), LOCAL_READ).join().isOk());
         assertThat(KVGrpc.newBlockingStub(alone.channel()).range(LOCAL_READ).getCount())
             .isEqualTo(1);
@@ -255,7 +262,7 @@ final class ReadinessGateTest {
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + path));
+    return HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + path));
   }
 
   private static HttpResponse<String> send(HttpRequest.Builder request) throws Exception {

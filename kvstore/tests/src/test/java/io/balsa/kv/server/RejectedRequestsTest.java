@@ -17,6 +17,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -38,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RejectedRequestsTest {
-  private TestCluster cluster;
+  private Cluster cluster;
   private final List<MemberClient> members = new ArrayList<>();
 
   @BeforeAll
   void start(@TempDir Path dir) throws Exception {
-    cluster = TestCluster.start(dir, 3);
+    cluster = TestClusters.start(dir, 3);
     for (int i = 0; i < 3; i++) {
       members.add(new MemberClient(cluster, i));
     }

@@ -19,6 +19,9 @@ import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.store.FileTree;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.Transport;
@@ -51,13 +54,13 @@ final class SelfRepairTest {
   private static final String VALUE = "v".repeat(300);
 
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private MemberId before;
 
   @BeforeEach
   void stopOneMember() throws Exception {
     cluster =
-        TestCluster.start(
+        TestClusters.start(
             dir,
             3,
             "--snapshot-count=60",
@@ -66,7 +69,7 @@ final class SelfRepairTest {
             "--election-timeout=500");
     before = identity().member();
     put(0, 100, DAMAGED);
-    cluster.stop(DAMAGED);
+    cluster.member(DAMAGED).stop();
     put(100, 120, 1);
   }
 
@@ -84,15 +87,15 @@ final class SelfRepairTest {
   }
 
   private MemberIdentity identity() {
-    return DataDirectory.findIdentity(cluster.dataDir(DAMAGED)).orElseThrow();
+    return DataDirectory.findIdentity(cluster.member(DAMAGED).dataDir()).orElseThrow();
   }
 
   private Path data(String name) {
-    return cluster.dataDir(DAMAGED).resolve(name);
+    return cluster.member(DAMAGED).dataDir().resolve(name);
   }
 
   private RepairRecord repairRecord() {
-    return new RepairRecord(Disk.ofSystem(), cluster.dataDir(DAMAGED));
+    return new RepairRecord(Disk.ofSystem(), cluster.member(DAMAGED).dataDir());
   }
 
   private static List<Path> files(Path root, String suffix) throws IOException {
@@ -120,7 +123,7 @@ final class SelfRepairTest {
 
   private StartupException startupFailure(String... flags) {
     try {
-      KvServer.start(cluster.config(DAMAGED, flags)).close();
+      KvServer.start(cluster.member(DAMAGED).config(flags)).close();
     } catch (StartupException e) {
       return e;
     }
@@ -141,7 +144,15 @@ final class SelfRepairTest {
     MemberId after = identity().member();
     assertThat(after).isNotEqualTo(before);
     cluster.await(
-        () -> cluster.member(1).node().status().membership().voters().contains(after.toNodeId()));
+        () ->
+            cluster
+                .member(1)
+                .server()
+                .node()
+                .status()
+                .membership()
+                .voters()
+                .contains(after.toNodeId()));
     assertThat(data("repair")).doesNotExist();
     assertThat(data("damaged")).doesNotExist();
   }
@@ -149,7 +160,7 @@ final class SelfRepairTest {
   @Test
   void corruptLogIsRepairedFromPeers() throws Exception {
     corruptLog();
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
     assertThat(data("log.damaged-1")).isDirectory();
   }
@@ -158,15 +169,18 @@ final class SelfRepairTest {
   void missingLogIsRepairedFromPeers() throws Exception {
     FileTree.delete(data("log"));
     Ctl.expectFailure(
-        "the log of this member is missing", "log", "verify", cluster.dataDir(DAMAGED).toString());
-    cluster.restart(DAMAGED);
+        "the log of this member is missing",
+        "log",
+        "verify",
+        cluster.member(DAMAGED).dataDir().toString());
+    cluster.member(DAMAGED).start();
     assertRepaired();
   }
 
   @Test
   void unopenableStateIsRepairedFromPeers() throws Exception {
     Files.delete(largest(data("state"), "CURRENT"));
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
   }
 
@@ -175,7 +189,7 @@ final class SelfRepairTest {
     for (Path table : files(data("state"), ".sst")) {
       flip(table, 200);
     }
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
   }
 
@@ -187,7 +201,7 @@ final class SelfRepairTest {
         flip(table, 200); // contains only history, which isn't read at start
       }
     }
-    KvServer server = KvServer.start(cluster.config(DAMAGED));
+    KvServer server = KvServer.start(cluster.member(DAMAGED).config());
     try {
       assertThatThrownBy(
               () -> {
@@ -205,7 +219,7 @@ final class SelfRepairTest {
       server.close();
     }
     assertThat(data("damaged")).content().contains(data("state").toString());
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
   }
 
@@ -213,13 +227,13 @@ final class SelfRepairTest {
   @Test
   void outdatedDiskIsDetectedByHeartbeatAndRepairedAtNextStart() throws Exception {
     Path earlier = dir.resolve("earlier");
-    TestCluster.copy(cluster.dataDir(DAMAGED), earlier);
-    cluster.restart(DAMAGED);
+    TestClusters.copy(cluster.member(DAMAGED).dataDir(), earlier);
+    cluster.member(DAMAGED).start();
     put(0, 1, DAMAGED); // the leader now knows that this member has caught up
-    cluster.stop(DAMAGED);
-    FileTree.delete(cluster.dataDir(DAMAGED));
-    Files.move(earlier, cluster.dataDir(DAMAGED));
-    KvServer server = KvServer.start(cluster.config(DAMAGED));
+    cluster.member(DAMAGED).stop();
+    FileTree.delete(cluster.member(DAMAGED).dataDir());
+    Files.move(earlier, cluster.member(DAMAGED).dataDir());
+    KvServer server = KvServer.start(cluster.member(DAMAGED).config());
     try {
       assertThatThrownBy(() -> server.stopped().get(20, TimeUnit.SECONDS))
           .satisfies(e -> assertThat(DataCorruptionException.findIn(e)).isPresent());
@@ -227,35 +241,38 @@ final class SelfRepairTest {
       server.close();
     }
     assertThat(data("damaged")).content().contains("restored from an older copy");
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
   }
 
   @Test
   void damagedCopyDoesNotReplaceTheRunningMember() throws Exception {
-    TestCluster.copy(cluster.dataDir(DAMAGED), dir.resolve("copy"));
-    cluster.restart(DAMAGED);
+    TestClusters.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
+    cluster.member(DAMAGED).start();
     assertThatThrownBy(this::repairCopyElsewhere)
-        .hasMessageContaining("member " + before + " is running at " + cluster.peerUrl(DAMAGED));
+        .hasMessageContaining(
+            "member " + before + " is running at " + cluster.member(DAMAGED).peerUrl());
     assertNotReplaced();
   }
 
   @Test
   void damagedCopyDoesNotReplaceTheStoppedMember() throws Exception {
-    TestCluster.copy(cluster.dataDir(DAMAGED), dir.resolve("copy"));
+    TestClusters.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
     assertThatThrownBy(this::repairCopyElsewhere)
         .hasMessageContaining(
-            "doesn't reach the damaged member at its peer URL " + cluster.peerUrl(DAMAGED));
-    cluster.restart(DAMAGED);
+            "doesn't reach the damaged member at its peer URL "
+                + cluster.member(DAMAGED).peerUrl());
+    cluster.member(DAMAGED).start();
     assertNotReplaced();
   }
 
   private void repairCopyElsewhere() {
     ServerConfig copy =
-        cluster.config(
-            DAMAGED,
-            "--data-dir=" + dir.resolve("copy"),
-            "--listen-peer-urls=http://127.0.0.1:" + TestPorts.next(1).get(0));
+        cluster
+            .member(DAMAGED)
+            .config(
+                "--data-dir=" + dir.resolve("copy"),
+                "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
     boolean unused =
         new SelfRepair(copy, fastClock()).repair(new DataCorruptionException("no log"));
   }
@@ -271,19 +288,19 @@ final class SelfRepairTest {
   /** The first member of a cluster that has grown has no other member in its flags. */
   @Test
   void memberWithoutLogFindsMembersThatWereAddedLater() throws Exception {
-    try (TestCluster grown =
-        TestCluster.start(
+    try (Cluster grown =
+        TestClusters.start(
             dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
-      ServerConfig firstFlags = grown.config(0);
+      ServerConfig firstFlags = grown.member(0).config();
       try (MemberClient client = new MemberClient(grown, 0)) {
         for (int i = 1; i < 3; i++) {
-          var unused = client.memberAdd(grown.peerUrl(grown.reserveMember()), false);
-          grown.join(i);
-          grown.awaitReady(i);
+          var unused = client.memberAdd(grown.newMember().peerUrl(), false);
+          grown.member(i).launch(ClusterMember.JOIN);
+          grown.member(i).awaitReady();
         }
       }
-      grown.stop(0);
-      FileTree.delete(grown.dataDir(0).resolve("log"));
+      grown.member(0).stop();
+      FileTree.delete(grown.member(0).dataDir().resolve("log"));
       try (KvServer repaired = KvServer.start(firstFlags)) {
         repaired.ready().get(30, TimeUnit.SECONDS);
       }
@@ -295,9 +312,9 @@ final class SelfRepairTest {
     corruptLog();
     String damage = String.valueOf(startupFailure("--balsa-self-repair=false").getMessage());
     assertThat(damage).contains(data("log").toString()).containsPattern("offset \\d+");
-    cluster.stop(1);
-    cluster.stop(2);
-    SelfRepair repair = new SelfRepair(cluster.config(DAMAGED), fastClock());
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    SelfRepair repair = new SelfRepair(cluster.member(DAMAGED).config(), fastClock());
     assertThatThrownBy(() -> repair.repair(new DataCorruptionException(damage)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(damage)
@@ -345,25 +362,25 @@ final class SelfRepairTest {
   /** The founder has lost its disk, and its flags have created an empty cluster with the same id. */
   @Test
   void memberWithTheOnlyCopyIsNotDeclaredRemoved() throws Exception {
-    try (TestCluster grown =
-        TestCluster.start(
+    try (Cluster grown =
+        TestClusters.start(
             dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
-      ServerConfig firstFlags = grown.config(0);
+      ServerConfig firstFlags = grown.member(0).config();
       try (MemberClient client = new MemberClient(grown, 0)) {
-        var unused = client.memberAdd(grown.peerUrl(grown.reserveMember()), false);
+        var unused = client.memberAdd(grown.newMember().peerUrl(), false);
       }
-      grown.join(1);
-      grown.awaitReady(1);
-      grown.stop(1);
-      grown.stop(0);
-      FileTree.delete(grown.dataDir(0));
+      grown.member(1).launch(ClusterMember.JOIN);
+      grown.member(1).awaitReady();
+      grown.member(1).stop();
+      grown.member(0).stop();
+      FileTree.delete(grown.member(0).dataDir());
       try (KvServer empty = KvServer.start(firstFlags)) {
         empty.ready().get(30, TimeUnit.SECONDS);
-        SelfRepair repair = new SelfRepair(grown.config(1), fastClock());
+        SelfRepair repair = new SelfRepair(grown.member(1).config(), fastClock());
         assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
             .hasMessageContaining("doesn't know this member");
       }
-      assertThat(grown.dataDir(1).resolve("removed")).doesNotExist();
+      assertThat(grown.member(1).dataDir().resolve("removed")).doesNotExist();
     }
   }
 
@@ -371,11 +388,11 @@ final class SelfRepairTest {
   void forceNewClusterEndsARepairThatNoLeaderCanConfirm() throws Exception {
     repairRecord().recordDamage("the disk is outdated");
     repairRecord().begin(new PendingRepair(before, new MemberId(4711), "the disk is outdated"));
-    cluster.stop(1);
-    cluster.stop(2);
-    cluster.restart(DAMAGED, "--force-new-cluster");
-    cluster.stop(DAMAGED);
-    cluster.restart(DAMAGED);
+    cluster.member(1).stop();
+    cluster.member(2).stop();
+    cluster.member(DAMAGED).start("--force-new-cluster");
+    cluster.member(DAMAGED).stop();
+    cluster.member(DAMAGED).start();
     assertThat(identity().member()).isEqualTo(before);
   }
 
@@ -386,7 +403,7 @@ final class SelfRepairTest {
     repairRecord.recordDamage("checksum mismatch");
     repairRecord.begin(pending);
     replaceMemberOnPeers(pending);
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertThat(identity().member()).isEqualTo(pending.replacement());
     assertRepaired();
   }
@@ -398,13 +415,14 @@ final class SelfRepairTest {
             .setOldId(pending.old().value())
             .setNewId(pending.replacement().value())
             .build();
-    URI leader = URI.create(cluster.peerUrl(cluster.leader()));
+    URI leader = URI.create(cluster.awaitLeader().peerUrl());
     PeerPort port =
-        new PeerPort(URI.create(cluster.peerUrl(DAMAGED)), false, 1 << 20, Optional.empty(), false);
+        new PeerPort(
+            URI.create(cluster.member(DAMAGED).peerUrl()), false, 1 << 20, Optional.empty(), false);
     try (Transport unused = port.confirm(replacement)) {
       for (int time = 0; time < 2; time++) {
         MembersResponse members =
-            new PeerPortClient(MemberTls.toPeers(cluster.config(0)))
+            new PeerPortClient(MemberTls.toPeers(cluster.member(0).config()))
                 .replace(leader, replacement, Duration.ofSeconds(20))
                 .join();
         assertThat(members.getMembersList()).extracting(Member::getID).contains(4711L);
@@ -415,7 +433,7 @@ final class SelfRepairTest {
   @Test
   void repairContinuesAfterCrashBeforeMemberReplacement() throws Exception {
     repairRecord().begin(new PendingRepair(before, new MemberId(4711), "checksum mismatch"));
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertThat(identity().member()).isEqualTo(new MemberId(4711));
     assertRepaired();
   }
@@ -427,7 +445,7 @@ final class SelfRepairTest {
     replaceMemberOnPeers(pending);
     Files.move(data("log"), data("log.damaged-1"));
     FileTree.delete(data("state"));
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertRepaired();
     assertThat(List.of(data("log.damaged-1"))).allSatisfy(kept -> assertThat(kept).isDirectory());
   }
@@ -435,11 +453,11 @@ final class SelfRepairTest {
   @Test
   void leftoverRepairRecordDoesNotRepeatRepair() throws Exception {
     corruptLog();
-    cluster.restart(DAMAGED);
-    cluster.stop(DAMAGED);
+    cluster.member(DAMAGED).start();
+    cluster.member(DAMAGED).stop();
     MemberId repaired = identity().member();
     repairRecord().begin(new PendingRepair(before, repaired, "the same"));
-    cluster.restart(DAMAGED);
+    cluster.member(DAMAGED).start();
     assertThat(identity().member()).isEqualTo(repaired);
     assertRepaired();
   }

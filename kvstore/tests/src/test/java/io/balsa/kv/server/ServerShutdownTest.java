@@ -16,6 +16,7 @@ import io.balsa.kv.proto.election.CampaignResponse;
 import io.balsa.kv.proto.election.ElectionGrpc;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.election.LeaderResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
@@ -40,9 +41,11 @@ final class ServerShutdownTest {
 
   @Test
   void grpcStreamsEndWithServerStoppedError() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
       ManagedChannel channel =
-          NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+          NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+              .usePlaintext()
+              .build();
       StreamRecorder<WatchResponse> watch = new StreamRecorder<>();
       WatchGrpc.newStub(channel)
           .watch(watch)
@@ -67,7 +70,7 @@ final class ServerShutdownTest {
           .isEqualTo(won.getLeader().getKey());
       watch.first.get(20, TimeUnit.SECONDS);
       keepAlive.first.get(20, TimeUnit.SECONDS);
-      cluster.stop(0);
+      cluster.member(0).stop();
       assertThat(watch.end.get(20, TimeUnit.SECONDS)).isEqualTo(KvError.SERVER_STOPPED.text());
       assertThat(keepAlive.end.get(20, TimeUnit.SECONDS)).isEqualTo(KvError.SERVER_STOPPED.text());
       assertThat(observe.end.get(20, TimeUnit.SECONDS)).isEqualTo(KvError.SERVER_STOPPED.text());
@@ -77,16 +80,16 @@ final class ServerShutdownTest {
 
   @Test
   void httpStreamEndsWithServerStoppedError() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/v3/watch"))
+          HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/v3/watch"))
               .POST(HttpRequest.BodyPublishers.ofString("{\"create_request\":{\"key\":\"YQ==\"}}"))
               .build();
       try (Stream<String> lines =
           HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
         Iterator<String> line = lines.iterator();
         assertThat(line.next()).endsWith("\"created\":true}}");
-        cluster.stop(0);
+        cluster.member(0).stop();
         assertThat(line.next())
             .isEqualTo("{\"error\":{\"code\":14,\"message\":\"etcdserver: server stopped\"}}");
         assertThat(line.hasNext()).isFalse();

@@ -30,6 +30,7 @@ import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -53,18 +54,20 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class SingleMemberTest {
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
     connect();
   }
 
   private void connect() {
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .usePlaintext()
+            .build();
   }
 
   @AfterEach
@@ -75,9 +78,9 @@ final class SingleMemberTest {
 
   @Test
   void jsonGatewayCanBeDisabled() throws Exception {
-    cluster.stop(0);
-    cluster.restart(0, "--enable-grpc-gateway=false");
-    URI range = URI.create(cluster.clientUrl(0) + "/v3/kv/range");
+    cluster.member(0).stop();
+    cluster.member(0).start("--enable-grpc-gateway=false");
+    URI range = URI.create(cluster.member(0).clientUrl() + "/v3/kv/range");
     HttpRequest post =
         HttpRequest.newBuilder(range).POST(HttpRequest.BodyPublishers.ofString("{}")).build();
     HttpResponse<String> answer =
@@ -88,15 +91,15 @@ final class SingleMemberTest {
 
   @Test
   void existingClusterStateIsIgnoredOnlyIfDataExists() throws Exception {
-    cluster.stop(0);
-    cluster.restart(0, "--initial-cluster-state=existing");
-    cluster.stop(0);
+    cluster.member(0).stop();
+    cluster.member(0).start("--initial-cluster-state=existing");
+    cluster.member(0).stop();
     String elsewhere = "--data-dir=" + dir.resolve("empty");
-    assertThatThrownBy(() -> cluster.restart(0, "--initial-cluster-state=existing", elsewhere))
+    assertThatThrownBy(() -> cluster.member(0).start("--initial-cluster-state=existing", elsewhere))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot fetch cluster info from peer urls");
     assertThat(dir.resolve("empty")).doesNotExist();
-    cluster.restart(0);
+    cluster.member(0).start();
   }
 
   @Test
@@ -197,13 +200,13 @@ final class SingleMemberTest {
   @Test
   void readOnlyTxnIsNotLogged() {
     kv().put(put("a", "1"));
-    long before = cluster.member(0).node().status().lastIndex();
+    long before = cluster.member(0).server().node().status().lastIndex();
     TxnRequest reads =
         TxnRequest.newBuilder()
             .addSuccess(RequestOp.newBuilder().setRequestRange(get("a")))
             .build();
     assertThat(kv().txn(reads).getResponses(0).getResponseRange().getCount()).isEqualTo(1);
-    assertThat(cluster.member(0).node().status().lastIndex()).isEqualTo(before);
+    assertThat(cluster.member(0).server().node().status().lastIndex()).isEqualTo(before);
   }
 
   @Test
@@ -269,9 +272,9 @@ final class SingleMemberTest {
         .satisfies(
             member -> {
               assertThat(member.getName()).isEqualTo("m0");
-              assertThat(member.getClientURLsList()).containsExactly(cluster.clientUrl(0));
+              assertThat(member.getClientURLsList()).containsExactly(cluster.member(0).clientUrl());
               assertThat(member.getPeerURLsList())
-                  .containsExactly("http://127.0.0.1:" + cluster.peerPort(0));
+                  .containsExactly("http://127.0.0.1:" + cluster.member(0).peerPort());
             });
     assertThat(list.getHeader().getRevision()).isZero();
   }
@@ -291,7 +294,8 @@ final class SingleMemberTest {
     HttpResponse<String> health =
         HttpClient.newHttpClient()
             .send(
-                HttpRequest.newBuilder(URI.create(cluster.clientUrl(0) + "/health")).build(),
+                HttpRequest.newBuilder(URI.create(cluster.member(0).clientUrl() + "/health"))
+                    .build(),
                 HttpResponse.BodyHandlers.ofString());
     assertThat(health.body()).isEqualTo("{\"health\":\"true\",\"reason\":\"\"}");
   }
@@ -301,8 +305,8 @@ final class SingleMemberTest {
     kv().put(put("a", "1"));
     long member = status().getHeader().getMemberId();
     long term = status().getRaftTerm();
-    cluster.stop(0);
-    cluster.restart(0);
+    cluster.member(0).stop();
+    cluster.member(0).start();
     channel.shutdownNow();
     connect();
     RangeResponse read = kv().range(get("a"));
@@ -314,25 +318,26 @@ final class SingleMemberTest {
 
   @Test
   void secondServerWithSamePortsOrDirectoryFailsToStart() throws Exception {
-    assertThatThrownBy(() -> KvServer.start(cluster.config(0)))
+    assertThatThrownBy(() -> KvServer.start(cluster.member(0).config()))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("can't listen for clients")
         .message()
         .hasLineCount(1);
-    try (TestCluster other = TestCluster.start(dir.resolve("other"), 1)) {
-      int freeClientPort = other.clientPort(0);
-      int freePeerPort = other.peerPort(0);
+    try (Cluster other = TestClusters.start(dir.resolve("other"), 1)) {
+      int freeClientPort = other.member(0).clientPort();
+      int freePeerPort = other.member(0).peerPort();
       other.close();
       String client = "--listen-client-urls=http://127.0.0.1:" + freeClientPort;
       String peer = "--listen-peer-urls=http://127.0.0.1:" + freePeerPort;
-      assertThatThrownBy(() -> KvServer.start(cluster.config(0, client)))
+      assertThatThrownBy(() -> KvServer.start(cluster.member(0).config(client)))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("can't listen for peers");
       Path unwritten = dir.resolve("unwritten");
-      assertThatThrownBy(() -> KvServer.start(cluster.config(0, client, "--data-dir=" + unwritten)))
+      assertThatThrownBy(
+              () -> KvServer.start(cluster.member(0).config(client, "--data-dir=" + unwritten)))
           .isInstanceOf(StartupException.class);
       assertThat(unwritten).doesNotExist();
-      assertThatThrownBy(() -> KvServer.start(cluster.config(0, client, peer)))
+      assertThatThrownBy(() -> KvServer.start(cluster.member(0).config(client, peer)))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("in use by another process");
     }

@@ -25,6 +25,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -78,13 +79,13 @@ final class SnapshotExchangeTest {
   @Test
   @Timeout(3600)
   void eachStoreContinuesWithEveryRevisionOfTheOther() throws Exception {
-    boolean hasUtility = EtcdCluster.isOnPath("etcdutl"); // Since 3.5
-    assumeTrue(EtcdCluster.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
-    assumeTrue(hasUtility || EtcdCluster.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
-    try (EtcdCluster etcd = EtcdCluster.start(dir.resolve("etcd"), 1, FLAGS);
-        TestCluster balsa = TestCluster.start(dir.resolve("balsa"), 1, FLAGS.get(0))) {
-      AuthClient inBalsa = connect("127.0.0.1:" + balsa.clientPort(0));
-      AuthClient inEtcd = connect(etcd.endpoint(0));
+    boolean hasUtility = TestClusters.isOnPath("etcdutl"); // Since 3.5
+    assumeTrue(TestClusters.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
+    assumeTrue(hasUtility || TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    try (Cluster etcd = TestClusters.etcd(dir.resolve("etcd"), 1, FLAGS);
+        Cluster balsa = TestClusters.start(dir.resolve("balsa"), 1, FLAGS.get(0))) {
+      AuthClient inBalsa = connect("127.0.0.1:" + balsa.member(0).clientPort());
+      AuthClient inEtcd = connect(etcd.member(0).endpoint());
       applyHistory(inBalsa, 0, COMMON_OPERATIONS);
       applyHistory(inEtcd, 0, COMMON_OPERATIONS);
       assertThat(hash(inEtcd)).isEqualTo(hash(inBalsa));
@@ -92,20 +93,20 @@ final class SnapshotExchangeTest {
       applyConcurrently(inEtcd);
 
       AuthClient balsaRoot = inBalsa.enableAuth();
-      Path fromBalsa = save(balsa.clientUrl(0), "balsa.db");
+      Path fromBalsa = save(balsa.member(0).clientUrl(), "balsa.db");
       run(
           hasUtility ? "etcdutl" : "etcdctl",
           "snapshot",
           "restore",
           fromBalsa.toString(),
-          "--data-dir=" + dir.resolve("restored/m0"));
-      try (EtcdCluster restored = EtcdCluster.start(dir.resolve("restored"), 1, FLAGS)) {
-        compare(balsaRoot, connect(restored.endpoint(0)));
+          "--data-dir=" + dir.resolve("restored/m0/data"));
+      try (Cluster restored = TestClusters.etcd(dir.resolve("restored"), 1, FLAGS)) {
+        compare(balsaRoot, connect(restored.member(0).endpoint()));
       }
 
       AuthClient etcdRoot = inEtcd.enableAuth();
-      Path fromEtcd = save("http://" + etcd.endpoint(0), "etcd.db");
-      try (TestCluster restored = TestCluster.stopped(dir.resolve("imported"), 1)) {
+      Path fromEtcd = save("http://" + etcd.member(0).endpoint(), "etcd.db");
+      try (Cluster restored = TestClusters.stopped(dir.resolve("imported"), 1)) {
         Ctl unused =
             Ctl.expectSuccess(
                 "snapshot",
@@ -113,10 +114,10 @@ final class SnapshotExchangeTest {
                 fromEtcd.toString(),
                 "--name=m0",
                 "--initial-cluster=" + restored.initialCluster(),
-                "--initial-advertise-peer-urls=" + restored.peerUrl(0),
-                "--data-dir=" + restored.dataDir(0));
-        restored.restartAll();
-        compare(etcdRoot, connect("127.0.0.1:" + restored.clientPort(0)));
+                "--initial-advertise-peer-urls=" + restored.member(0).peerUrl(),
+                "--data-dir=" + restored.member(0).dataDir());
+        restored.startAll();
+        compare(etcdRoot, connect("127.0.0.1:" + restored.member(0).clientPort()));
       }
     }
   }

@@ -16,6 +16,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ final class SnapshotRestoreTest {
   void restoredClusterKeepsDataAtHigherRevision() throws Exception {
     Path file = dir.resolve("backup.db");
     Saved saved;
-    try (TestCluster old = TestCluster.start(dir.resolve("old"), 1)) {
+    try (Cluster old = TestClusters.start(dir.resolve("old"), 1)) {
       saved = fillAndSave(old, file);
     }
     JsonObject status =
@@ -54,13 +55,13 @@ final class SnapshotRestoreTest {
         .contains("REVISION", Long.toString(saved.revision()), Integer.toHexString(saved.hash()));
     long revision = saved.revision();
 
-    TestCluster restored = TestCluster.stopped(dir.resolve("new"), 3);
+    Cluster restored = TestClusters.stopped(dir.resolve("new"), 3);
     for (int i = 0; i < 3; i++) {
       Ctl made = restore(restored, i, file);
       assertThat(made.out()).contains("The revision is " + (revision + BUMP));
     }
     try (restored) {
-      restored.restartAll();
+      restored.startAll();
       for (int i = 0; i < 3; i++) {
         try (MemberClient member = new MemberClient(restored, i)) {
           checkRestored(new AuthClient(member.channel()), saved);
@@ -72,15 +73,15 @@ final class SnapshotRestoreTest {
         assertThat(put.getHeader().getRevision()).isEqualTo(revision + BUMP + 1);
         watchFromBeforeIsTold(root, revision + 1, revision + BUMP);
       }
-      restored.stop(2);
-      restored.restart(2);
+      restored.member(2).stop();
+      restored.member(2).start();
     }
   }
 
   /** Properties of the saved cluster. */
   private record Saved(long revision, long lease, long clusterId, int hash) {}
 
-  private static Saved fillAndSave(TestCluster old, Path file) {
+  private static Saved fillAndSave(Cluster old, Path file) {
     try (MemberClient member = new MemberClient(old, 0)) {
       for (int i = 0; i < 50; i++) {
         member.put("key" + i % 40, "value" + i);
@@ -93,7 +94,9 @@ final class SnapshotRestoreTest {
               .getHeader();
       int hash = member.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHash();
       assertThat(new AuthClient(member.channel()).enableAuth()).isNotNull();
-      String[] save = {"snapshot", "save", file.toString(), "--endpoints=" + old.clientUrl(0)};
+      String[] save = {
+        "snapshot", "save", file.toString(), "--endpoints=" + old.member(0).clientUrl()
+      };
       Ctl.expectFailure("can't save a snapshot from any endpoint", save);
       Ctl.expectFailure(
           "permission denied",
@@ -105,10 +108,11 @@ final class SnapshotRestoreTest {
               "snapshot",
               "save",
               file.toString(),
-              "--endpoints=http://127.0.0.1:1," + old.clientUrl(0),
+              "--endpoints=http://127.0.0.1:1," + old.member(0).clientUrl(),
               "--user=root",
               "--password=pw-root");
-      assertThat(saved.out()).contains("Saved a snapshot of " + old.clientUrl(0) + " to " + file);
+      assertThat(saved.out())
+          .contains("Saved a snapshot of " + old.member(0).clientUrl() + " to " + file);
       assertThat(saved.err()).startsWith("http://127.0.0.1:1: ");
       return new Saved(leased.getRevision(), lease, leased.getClusterId(), hash);
     }
@@ -169,26 +173,26 @@ final class SnapshotRestoreTest {
   @Test
   void restoreNeverOverwritesExistingData() throws Exception {
     Path file = save(dir.resolve("old"), dir.resolve("backup.db"));
-    TestCluster restored = TestCluster.stopped(dir.resolve("new"), 1);
-    Path draft = dir.resolve("new/m0.restoring/state");
+    Cluster restored = TestClusters.stopped(dir.resolve("new"), 1);
+    Path draft = dir.resolve("new/m0/data.restoring/state");
     Files.createDirectories(draft);
     Files.writeString(draft.resolve("left"), "by an interrupted restore");
 
     restore(restored, 0, file, "--bump-revision=0");
-    assertThat(restored.dataDir(0).resolve("state/left")).doesNotExist();
-    assertThat(dir.resolve("new/m0.restoring")).doesNotExist();
-    byte[] identity = Files.readAllBytes(restored.dataDir(0).resolve("identity"));
+    assertThat(restored.member(0).dataDir().resolve("state/left")).doesNotExist();
+    assertThat(dir.resolve("new/m0/data.restoring")).doesNotExist();
+    byte[] identity = Files.readAllBytes(restored.member(0).dataDir().resolve("identity"));
 
     Ctl.expectFailure(
         "isn't empty. Nothing was written",
         restoreCommand(restored, 0, file, "--initial-cluster-token=other"));
-    assertThat(restored.dataDir(0).resolve("identity")).hasBinaryContent(identity);
+    assertThat(restored.member(0).dataDir().resolve("identity")).hasBinaryContent(identity);
     Ctl.expectFailure(
         "--mark-compacted requires --bump-revision",
         restoreCommand(restored, 0, file, "--bump-revision=0", "--mark-compacted"));
 
     try (restored) {
-      restored.restartAll();
+      restored.startAll();
       try (MemberClient member = new MemberClient(restored, 0)) {
         assertThat(member.get("key")).isEqualTo("saved");
         assertThat(member.put("key", "again")).isEqualTo(3);
@@ -202,7 +206,7 @@ final class SnapshotRestoreTest {
     byte[] damaged = Files.readAllBytes(file);
     damaged[damaged.length / 2] ^= 4;
     Files.write(file, damaged);
-    TestCluster restored = TestCluster.stopped(dir.resolve("new"), 1);
+    Cluster restored = TestClusters.stopped(dir.resolve("new"), 1);
     Ctl.expectFailure("the snapshot " + file + " is damaged ", restoreCommand(restored, 0, file));
     Ctl.expectFailure(
         "the snapshot " + file + " is damaged ", "snapshot", "status", file.toString());
@@ -215,14 +219,18 @@ final class SnapshotRestoreTest {
 
   @Test
   void snapshotSavedByEtcdctlCanBeRestored() throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    assumeTrue(TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
     Path file = dir.resolve("etcdctl.db");
-    try (TestCluster old = TestCluster.start(dir.resolve("old"), 1);
+    try (Cluster old = TestClusters.start(dir.resolve("old"), 1);
         MemberClient member = new MemberClient(old, 0)) {
       member.put("key", "saved");
       ProcessBuilder save =
           new ProcessBuilder(
-                  "etcdctl", "--endpoints=" + old.clientUrl(0), "snapshot", "save", file.toString())
+                  "etcdctl",
+                  "--endpoints=" + old.member(0).clientUrl(),
+                  "snapshot",
+                  "save",
+                  file.toString())
               .redirectErrorStream(true);
       save.environment().put("ETCDCTL_API", "3");
       Process process = save.start();
@@ -236,10 +244,10 @@ final class SnapshotRestoreTest {
                 .get("revision")
                 .getAsLong())
         .isEqualTo(2);
-    TestCluster restored = TestCluster.stopped(dir.resolve("new"), 1);
+    Cluster restored = TestClusters.stopped(dir.resolve("new"), 1);
     restore(restored, 0, file);
     try (restored) {
-      restored.restartAll();
+      restored.startAll();
       try (MemberClient member = new MemberClient(restored, 0)) {
         assertThat(member.get("key")).isEqualTo("saved");
       }
@@ -247,19 +255,20 @@ final class SnapshotRestoreTest {
   }
 
   private static Path save(Path cluster, Path file) throws Exception {
-    try (TestCluster old = TestCluster.start(cluster, 1);
+    try (Cluster old = TestClusters.start(cluster, 1);
         MemberClient member = new MemberClient(old, 0)) {
       member.put("key", "saved");
-      Ctl.expectSuccess("snapshot", "save", file.toString(), "--endpoints=" + old.clientUrl(0));
+      Ctl.expectSuccess(
+          "snapshot", "save", file.toString(), "--endpoints=" + old.member(0).clientUrl());
     }
     return file;
   }
 
-  private static Ctl restore(TestCluster cluster, int i, Path file, String... more) {
+  private static Ctl restore(Cluster cluster, int i, Path file, String... more) {
     return Ctl.expectSuccess(restoreCommand(cluster, i, file, more));
   }
 
-  private static String[] restoreCommand(TestCluster cluster, int i, Path file, String... more) {
+  private static String[] restoreCommand(Cluster cluster, int i, Path file, String... more) {
     return Stream.concat(
             Stream.of(
                 "snapshot",
@@ -267,8 +276,8 @@ final class SnapshotRestoreTest {
                 file.toString(),
                 "--name=m" + i,
                 "--initial-cluster=" + cluster.initialCluster(),
-                "--initial-advertise-peer-urls=" + cluster.peerUrl(i),
-                "--data-dir=" + cluster.dataDir(i)),
+                "--initial-advertise-peer-urls=" + cluster.member(i).peerUrl(),
+                "--data-dir=" + cluster.member(i).dataDir()),
             Arrays.stream(more))
         .toArray(String[]::new);
   }

@@ -14,6 +14,7 @@ import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Context;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -46,7 +47,7 @@ final class SnapshotStreamTest {
 
   @Test
   void snapshotStreamContainsCompleteState() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir.resolve("cluster"), 1);
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member, 20);
       var hash = member.maintenance().hashKV(HashKVRequest.getDefaultInstance());
@@ -75,7 +76,7 @@ final class SnapshotStreamTest {
   /** A slow client reads two snapshots at the same time, while the member compacts and replaces what they contain. */
   @Test
   void etcdSnapshotsContainTheStateAtTheirStart() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir.resolve("cluster"), 1);
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member, 30);
       List<Iterator<SnapshotResponse>> open = new ArrayList<>();
@@ -128,7 +129,7 @@ final class SnapshotStreamTest {
 
   @Test
   void thirdConcurrentSnapshotIsRejectedUntilOthersEnd() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir.resolve("cluster"), 1);
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1);
         MemberClient member = new MemberClient(cluster, 0)) {
       fill(member, 60);
       Context.CancellableContext both = Context.current().withCancellation();
@@ -182,7 +183,7 @@ final class SnapshotStreamTest {
   }
 
   private List<Path> captures() throws IOException {
-    try (Stream<Path> state = Files.list(dir.resolve("cluster/m0/state"))) {
+    try (Stream<Path> state = Files.list(dir.resolve("cluster/m0/data/state"))) {
       return state.filter(path -> path.getFileName().toString().startsWith("capture-")).toList();
     }
   }

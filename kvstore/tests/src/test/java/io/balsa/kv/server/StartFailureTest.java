@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
@@ -29,11 +30,11 @@ final class StartFailureTest {
 
   @Test
   void failureToOpenLogStopsAllThreads() throws Exception {
-    try (TestCluster cluster = TestCluster.start(dir, 1)) {
-      cluster.stop(0);
+    try (Cluster cluster = TestClusters.start(dir, 1)) {
+      cluster.member(0).stop();
       Set<Thread> before = Thread.getAllStackTraces().keySet();
 
-      assertThatThrownBy(() -> KvServer.start(cluster.config(0), UNREADABLE_LOG))
+      assertThatThrownBy(() -> KvServer.start(cluster.member(0).config(), UNREADABLE_LOG))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("can't read the log");
 

@@ -17,6 +17,7 @@ import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.lock.LockRequest;
 import io.balsa.kv.proto.lock.LockResponse;
 import io.balsa.kv.proto.lock.UnlockRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -32,16 +33,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 final class StreamAuthTest {
   @TempDir private Path dir;
-  private TestCluster cluster;
+  private Cluster cluster;
   private ManagedChannel channel;
   private AuthClient root;
   private AuthClient ada;
 
   @BeforeEach
   void enableAuth() throws Exception {
-    cluster = TestCluster.start(dir, 1);
+    cluster = TestClusters.start(dir, 1);
     channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(0)).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(0).clientPort())
+            .usePlaintext()
+            .build();
     AuthClient anonymous = new AuthClient(channel);
     root = anonymous.enableAuth();
     ada = anonymous.as("ada");

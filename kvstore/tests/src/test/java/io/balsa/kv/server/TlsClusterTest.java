@@ -20,10 +20,12 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
-import io.balsa.kv.server.TestAuthority.Certificate;
 import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
+import io.balsa.kv.testkit.cluster.CertificateAuthority.Identity;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.transport.netty.tls.ReloadingTls;
 import io.etcd.jetcd.Client;
 import io.grpc.ManagedChannel;
@@ -62,38 +64,39 @@ import org.slf4j.LoggerFactory;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TlsClusterTest {
   private Path dir;
-  private TestAuthority authority;
-  private Certificate root;
-  private Certificate ada;
-  private TestCluster cluster;
+  private CertificateAuthority authority;
+  private Identity root;
+  private Identity ada;
+  private Cluster cluster;
   private final ListAppender<ILoggingEvent> certificateLog = new ListAppender<>();
   private final List<ManagedChannel> channels = new ArrayList<>();
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
     dir = folder;
-    authority = new TestAuthority(dir, "authority");
-    root = authority.issue("root");
-    ada = authority.issue("ada");
-    Certificate member = authority.issue("member");
-    TestAuthority peerAuthority = new TestAuthority(dir, "peer-authority");
-    Certificate peer = peerAuthority.issue("peer");
+    authority = new CertificateAuthority(dir.resolve("authority"), "authority");
+    root = authority.issue("root", "CN=root,O=test");
+    ada = authority.issue("ada", "CN=ada,O=test");
+    Identity member = authority.issue("member", "CN=member,O=test");
+    CertificateAuthority peerAuthority =
+        new CertificateAuthority(dir.resolve("peer-authority"), "peer-authority");
+    Identity peer = peerAuthority.issue("peer", "CN=peer,O=test");
     Logger logger = (Logger) LoggerFactory.getLogger(ReloadingTls.class);
     certificateLog.start();
     logger.addAppender(certificateLog);
     logger.setLevel(Level.INFO);
     cluster =
-        TestCluster.start(
+        TestClusters.start(
             dir,
             3,
-            "--cert-file=" + member.file(),
+            "--cert-file=" + member.certificate(),
             "--key-file=" + member.key(),
             "--client-cert-auth",
-            "--trusted-ca-file=" + authority.file(),
-            "--peer-cert-file=" + peer.file(),
+            "--trusted-ca-file=" + authority.certificate(),
+            "--peer-cert-file=" + peer.certificate(),
             "--peer-key-file=" + peer.key(),
             "--peer-client-cert-auth",
-            "--peer-trusted-ca-file=" + peerAuthority.file(),
+            "--peer-trusted-ca-file=" + peerAuthority.certificate(),
             "--peer-cert-allowed-cn=peer");
     logger.setLevel(null);
     logger.detachAppender(certificateLog);
@@ -109,16 +112,16 @@ final class TlsClusterTest {
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  private SslContext context(Certificate client) throws Exception {
+  private SslContext context(Identity client) throws Exception {
     return GrpcSslContexts.forClient()
-        .trustManager(authority.file().toFile())
-        .keyManager(client.file().toFile(), client.key().toFile())
+        .trustManager(authority.certificate().toFile())
+        .keyManager(client.certificate().toFile(), client.key().toFile())
         .build();
   }
 
-  private AuthClient connect(int member, Certificate client) throws Exception {
+  private AuthClient connect(int member, Identity client) throws Exception {
     return open(
-        NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(member))
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(member).clientPort())
             .sslContext(context(client)));
   }
 
@@ -147,7 +150,7 @@ final class TlsClusterTest {
         .containsOnly(
             "using TLS certificate CN=member,O=test for clients",
             "using TLS certificate CN=peer,O=test for peers")
-        .hasSize(2 * cluster.size());
+        .hasSize(2 * cluster.allMembers().size());
   }
 
   @Test
@@ -163,21 +166,23 @@ final class TlsClusterTest {
   }
 
   private String[] clientUrls() {
-    return new String[] {cluster.clientUrl(0), cluster.clientUrl(1), cluster.clientUrl(2)};
+    return new String[] {
+      cluster.member(0).clientUrl(), cluster.member(1).clientUrl(), cluster.member(2).clientUrl()
+    };
   }
 
   @Test
   void commonNameIsTheUser() throws Exception {
     AuthClient admin = connect(0, root);
     AuthClient unused = admin.enableAuth();
-    int follower = (cluster.leader() + 1) % 3;
+    int follower = (cluster.awaitLeader().number() + 1) % 3;
     AuthClient user = connect(follower, ada);
     try {
       assertThat(user.kv().put(put("ada/1", "x")).hasHeader()).isTrue();
       assertDenied(KvError.PERMISSION_DENIED, () -> user.kv().put(put("secret", "x")));
       assertDenied(
           KvError.PERMISSION_DENIED,
-          () -> connect(0, authority.issue("eve")).kv().put(put("x", "")));
+          () -> connect(0, authority.issue("eve", "CN=eve,O=test")).kv().put(put("x", "")));
       assertJetcdAndEtcdctlActAsAda();
       // A token has priority over the certificate, even if it is invalid.
       assertThat(user.as("root").kv().put(put("secret", "x")).hasHeader()).isTrue();
@@ -213,7 +218,7 @@ final class TlsClusterTest {
           KvError.PERMISSION_DENIED,
           () -> join(client.getKVClient().put(bytes("secret"), bytes("x"))));
     }
-    if (EtcdCluster.isOnPath("etcdctl")) {
+    if (TestClusters.isOnPath("etcdctl")) {
       assertThat(etcdctl("put", "ada/3", "x").exit()).isZero();
       assertThat(etcdctl("put", "secret", "x").err()).contains(KvError.PERMISSION_DENIED.text());
     }
@@ -226,7 +231,9 @@ final class TlsClusterTest {
   @Test
   void plaintextAndTlsShareTheSameAddress() throws Exception {
     AuthClient plaintext =
-        open(NettyChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(1)).usePlaintext());
+        open(
+            NettyChannelBuilder.forAddress("127.0.0.1", cluster.member(1).clientPort())
+                .usePlaintext());
     assertThat(plaintext.kv().put(put("shared", "1")).hasHeader()).isTrue();
     assertThat(connect(1, ada).kv().range(get("shared")).getCount()).isEqualTo(1);
   }
@@ -241,16 +248,16 @@ final class TlsClusterTest {
   /** Browsers add the user's certificate to the requests of every page. */
   @Test
   void pageOfOtherSiteCannotUseCertificateOfBrowser() throws Exception {
-    String forged = cluster.clientUrl(0).replace("https:", "http:");
+    String forged = cluster.member(0).clientUrl().replace("https:", "http:");
     for (String origin : List.of("https://other", forged)) {
       String[] put = {"-d", "{\"key\":\"Y3VybA==\"}", "-H", "Origin: " + origin};
       assertThat(curl(0, ada, "/v3/kv/put", put)).contains("'" + origin + "' isn't in --cors");
     }
   }
 
-  private String curl(int member, Certificate client, String path, String... options)
+  private String curl(int member, Identity client, String path, String... options)
       throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("curl"), "skipped: curl isn't on the PATH");
+    assumeTrue(TestClusters.isOnPath("curl"), "skipped: curl isn't on the PATH");
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -259,20 +266,20 @@ final class TlsClusterTest {
                 "--max-time",
                 "30",
                 "--cacert",
-                authority.file().toString(),
+                authority.certificate().toString(),
                 "--cert",
-                client.file().toString(),
+                client.certificate().toString(),
                 "--key",
                 client.key().toString()));
     command.addAll(Arrays.asList(options));
-    command.add(cluster.clientUrl(member) + path);
+    command.add(cluster.member(member).clientUrl() + path);
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
 
   @Test
   void etcdctlUsesAllMembers() throws Exception {
-    assumeTrue(EtcdCluster.isOnPath("etcdctl"), "skipped: etcdctl isn't on the PATH");
+    assumeTrue(TestClusters.isOnPath("etcdctl"), "skipped: etcdctl isn't on the PATH");
     EtcdctlProcess.Output output = etcdctl("endpoint", "health");
     assertThat(output.exit()).as("%s", output).isZero();
   }
@@ -282,8 +289,8 @@ final class TlsClusterTest {
         new ArrayList<>(
             List.of(
                 "--endpoints=" + String.join(",", clientUrls()),
-                "--cacert=" + authority.file(),
-                "--cert=" + ada.file(),
+                "--cacert=" + authority.certificate(),
+                "--cert=" + ada.certificate(),
                 "--key=" + ada.key()));
     arguments.addAll(Arrays.asList(command));
     return EtcdctlProcess.run(dir, arguments.toArray(String[]::new));
@@ -293,11 +300,14 @@ final class TlsClusterTest {
   void balsactlSavesSnapshot() {
     StringWriter output = new StringWriter();
     PrintWriter printer = new PrintWriter(output, true);
-    String endpoint = "--endpoints=" + cluster.clientUrl(0);
+    String endpoint = "--endpoints=" + cluster.member(0).clientUrl();
     String[] save = {"snapshot", "save", dir.resolve("saved").toString(), endpoint};
     List<String> secured = new ArrayList<>(Arrays.asList(save));
     secured.addAll(
-        List.of("--cacert=" + authority.file(), "--cert=" + ada.file(), "--key=" + ada.key()));
+        List.of(
+            "--cacert=" + authority.certificate(),
+            "--cert=" + ada.certificate(),
+            "--key=" + ada.key()));
     assertThat(BalsaCtl.execute(printer, printer, secured.toArray(String[]::new)))
         .as("%s", output)
         .isZero();
@@ -313,9 +323,9 @@ final class TlsClusterTest {
                 List.of(
                     "--name=a",
                     "--discovery-token=secure",
-                    "--discovery-endpoints=" + cluster.clientUrl(0),
-                    "--discovery-cacert=" + authority.file(),
-                    "--discovery-cert=" + ada.file(),
+                    "--discovery-endpoints=" + cluster.member(0).clientUrl(),
+                    "--discovery-cacert=" + authority.certificate(),
+                    "--discovery-cert=" + ada.certificate(),
                     "--discovery-key=" + ada.key()),
                 new TreeMap<>()));
     List<URI> peerUrls = config.urls().advertisePeer();
@@ -330,7 +340,9 @@ final class TlsClusterTest {
 
   @Test
   void clientOfUnknownAuthorityIsRejectedWithReason() throws Exception {
-    Certificate stranger = new TestAuthority(dir, "strange-authority").issue("stranger");
+    Identity stranger =
+        new CertificateAuthority(dir.resolve("strange-authority"), "strange-authority")
+            .issue("stranger", "CN=stranger,O=test");
     Logger logger = (Logger) LoggerFactory.getLogger("io.balsa.kv.server.port");
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
@@ -358,7 +370,7 @@ final class TlsClusterTest {
   void renewedCertificateIsUsedWithoutFailedRequest() throws Exception {
     X509Certificate before = certificateOf(0);
     List<AuthClient> clients = List.of(connect(0, ada), connect(1, ada), connect(2, ada));
-    Certificate unused = authority.issue("member");
+    Identity unused = authority.issue("member", "CN=member,O=test");
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     int requests = 0;
     do {
@@ -376,15 +388,15 @@ final class TlsClusterTest {
     SslContext context =
         SslContextBuilder.forClient()
             .sslProvider(SslProvider.JDK)
-            .trustManager(authority.file().toFile())
-            .keyManager(ada.file().toFile(), ada.key().toFile())
+            .trustManager(authority.certificate().toFile())
+            .keyManager(ada.certificate().toFile(), ada.key().toFile())
             .build();
     try (SSLSocket socket =
         (SSLSocket)
             ((JdkSslContext) context)
                 .context()
                 .getSocketFactory()
-                .createSocket("127.0.0.1", cluster.clientPort(member))) {
+                .createSocket("127.0.0.1", cluster.member(member).clientPort())) {
       socket.startHandshake();
       return (X509Certificate) socket.getSession().getPeerCertificates()[0];
     }

@@ -6,9 +6,9 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.WriteLoad;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -51,6 +51,8 @@ public final class FailoverCommand extends BenchCommand {
   private static final Duration BEFORE = Duration.ofSeconds(1);
   private static final Duration AFTER = Duration.ofMillis(500);
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
+  private static final Duration BACKOFF = Duration.ofMillis(5);
+  private static final String VALUE = "\0".repeat(256);
 
   @Mixin private TargetOptions targets = new TargetOptions();
 
@@ -71,33 +73,30 @@ public final class FailoverCommand extends BenchCommand {
 
   @Override
   protected void measure(Report report) {
-    Map<Subject, WriteLoad> loads = new LinkedHashMap<>();
+    List<Subject> subjects = new ArrayList<>();
     try {
       for (String target : targets.chosenWithoutTls(report)) {
         report.progress("starting " + target);
-        Subject subject = Subject.open(target, FLAGS);
-        loads.put(subject, new WriteLoad(subject.endpoints()));
+        subjects.add(Subject.open(target, FLAGS));
       }
       report.begin(COLUMNS);
       for (Fault fault : faults) {
-        measure(report, fault, loads);
+        measure(report, fault, subjects);
       }
     } finally {
-      loads.values().forEach(WriteLoad::close);
-      loads.keySet().forEach(Subject::close);
+      subjects.forEach(Subject::close);
     }
   }
 
-  private void measure(Report report, Fault fault, Map<Subject, WriteLoad> loads) {
+  private void measure(Report report, Fault fault, List<Subject> subjects) {
     Map<String, List<Outage>> outages = new LinkedHashMap<>();
     int count = chosen(tries, 2, 20);
     for (int i = 1; i <= count; i++) {
-      for (Map.Entry<Subject, WriteLoad> load : loads.entrySet()) {
-        Subject subject = load.getKey();
+      for (Subject subject : subjects) {
         report.progress(fault + " " + i + " of " + count + ": " + subject.name());
         outages
             .computeIfAbsent(subject.name(), name -> new ArrayList<>())
-            .add(strike(fault, subject, load.getValue()));
+            .add(strike(fault, subject.ownCluster()));
       }
     }
     List<Row> rows = new ArrayList<>();
@@ -117,28 +116,27 @@ public final class FailoverCommand extends BenchCommand {
         .with("failed", outages.stream().mapToLong(Outage::failed).average().orElse(0));
   }
 
-  private static Outage strike(Fault fault, Subject subject, WriteLoad load) {
-    LocalCluster cluster = subject.ownCluster();
-    MemberSpec member = Subject.awaitLeader(cluster);
-    int victim = cluster.members().indexOf(member);
-    load.forget();
-    Await.pause(BEFORE);
-    long from = System.nanoTime();
-    fault.inject(cluster.process(member));
-    if (fault.endsProcess()) {
-      Await.until(
-          "the member has exited", RECOVERY_DEADLINE, () -> !cluster.process(member).isAlive());
+  private static Outage strike(Fault fault, Cluster cluster) {
+    int writers = cluster.members().size() * Outage.WRITERS_PER_MEMBER;
+    WriteLoad.Write put =
+        (writer, number) ->
+            cluster.member(Outage.member(writer)).client().put("writer-" + writer, VALUE);
+    try (WriteLoad load = WriteLoad.closedLoop(writers, BACKOFF, put)) {
+      ClusterMember leader = cluster.awaitLeader();
+      cluster.runFor(BEFORE);
+      long from = System.nanoTime();
+      fault.inject(leader.process());
+      if (fault.endsProcess()) {
+        cluster.await(() -> !leader.isRunning());
+      }
+      // Only a put that starts now proves that the other members accept writes.
+      load.awaitAcknowledged(System.nanoTime(), RECOVERY_DEADLINE);
+      cluster.runFor(AFTER);
+      Outage outage = Outage.of(load.attempts(), leader.number(), from, System.nanoTime());
+      leader.process().resume();
+      cluster.startAll();
+      load.stop();
+      return outage;
     }
-    // Only a put that starts now proves that the other members accept writes.
-    long faultEnd = System.nanoTime();
-    Await.until(
-        "puts are acknowledged after the fault",
-        RECOVERY_DEADLINE,
-        () -> load.worksSince(faultEnd));
-    Await.pause(AFTER);
-    Outage outage = Outage.of(load.puts(), victim, from, System.nanoTime());
-    fault.restore(cluster, member);
-    cluster.awaitHealthy(member);
-    return outage;
   }
 }

@@ -1,8 +1,6 @@
 package io.balsa.examples.bench.failover;
 
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
+import io.balsa.kv.testkit.process.ProcessRef;
 
 /** The faults of {@code bench failover}. */
 enum Fault {
@@ -24,14 +22,5 @@ enum Fault {
 
   boolean endsProcess() {
     return this != PAUSE;
-  }
-
-  /** Restores the member, whose process must have exited if the fault ends it. Doesn't wait until it is healthy. */
-  void restore(LocalCluster cluster, MemberSpec member) {
-    if (endsProcess()) {
-      cluster.launch(member);
-    } else {
-      cluster.process(member).resume();
-    }
   }
 }

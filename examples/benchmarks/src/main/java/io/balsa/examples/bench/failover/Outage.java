@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.failover;
 
+import io.balsa.kv.testkit.cluster.WriteLoad;
 import java.util.List;
 
 /**
@@ -9,28 +10,20 @@ import java.util.List;
  * @param failed the number of failed puts, except puts that were sent to the faulty member after the fault
  */
 record Outage(long silenceNanos, long failed) {
+  static final int WRITERS_PER_MEMBER = 4;
+
+  /** Returns the index of the member that a writer uses. */
+  static int member(int writer) {
+    return writer / WRITERS_PER_MEMBER;
+  }
 
   /** @param victim the index of the member with the fault */
-  static Outage of(List<WriteLoad.Put> puts, int victim, long from, long to) {
-    long[] acknowledged =
-        puts.stream()
-            .filter(WriteLoad.Put::acknowledged)
-            .mapToLong(put -> put.end() - from)
-            .filter(after -> after >= 0 && after <= to - from)
-            .sorted()
-            .toArray();
-    long last = 0;
-    long longest = 0;
-    for (long after : acknowledged) {
-      longest = Math.max(longest, after - last);
-      last = after;
-    }
-    longest = Math.max(longest, to - from - last);
+  static Outage of(List<WriteLoad.Attempt> puts, int victim, long from, long to) {
     long failed =
         puts.stream()
-            .filter(put -> !put.acknowledged() && put.end() - from >= 0 && put.end() - to <= 0)
-            .filter(put -> put.member() != victim || put.start() - from < 0)
+            .filter(put -> !put.isAcknowledged() && put.end() - from >= 0 && put.end() - to <= 0)
+            .filter(put -> member(put.writer()) != victim || put.start() - from < 0)
             .count();
-    return new Outage(longest, failed);
+    return new Outage(WriteLoad.longestGap(puts, from, to).toNanos(), failed);
   }
 }

@@ -6,7 +6,7 @@ import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -166,7 +166,7 @@ public final class KubernetesCommand extends ComparisonCommand {
 
   private static void atLeast(String option, int value, int minimum) {
     if (value < minimum) {
-      throw new ExampleException(option + " must be at least " + minimum + ", not " + value);
+      throw new HarnessException(option + " must be at least " + minimum + ", not " + value);
     }
   }
 }

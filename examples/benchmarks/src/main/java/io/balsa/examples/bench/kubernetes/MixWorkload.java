@@ -8,7 +8,7 @@ import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 

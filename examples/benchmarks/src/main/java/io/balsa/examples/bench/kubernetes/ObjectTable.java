@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.kubernetes;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayDeque;
 
 /**
@@ -24,7 +24,7 @@ final class ObjectTable {
   int take() {
     Integer next = idle.poll();
     if (next == null) {
-      throw new ExampleException(
+      throw new HarnessException(
           "all objects have a pending write: use more nodes or fewer clients");
     }
     return next;

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.AsyncCall;
 import io.balsa.examples.bench.kv.Connections;
 import io.balsa.examples.bench.kv.Tally;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -68,7 +68,7 @@ final class Population {
             });
     population.tally.awaitIdle(MINUTES_MAX, TimeUnit.MINUTES);
     if (population.tally.errors() > ERRORS_MAX) {
-      throw new ExampleException("can't create the objects: " + population.tally.firstError());
+      throw new HarnessException("can't create the objects: " + population.tally.firstError());
     }
   }
 

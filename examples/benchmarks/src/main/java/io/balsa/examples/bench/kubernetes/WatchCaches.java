@@ -2,8 +2,8 @@ package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.Connections;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +44,7 @@ final class WatchCaches implements AutoCloseable {
               }
             });
     if (!Await.opens(created, Duration.ofSeconds(CREATE_SECONDS_MAX))) {
-      throw new ExampleException(created.getCount() + " watches weren't created; " + failure);
+      throw new HarnessException(created.getCount() + " watches weren't created; " + failure);
     }
     this.progress =
         connections
@@ -91,10 +91,10 @@ final class WatchCaches implements AutoCloseable {
     return delays;
   }
 
-  /** @throws ExampleException if a watch has ended */
+  /** @throws HarnessException if a watch has ended */
   void throwIfFailed() {
     if (!failure.isEmpty()) {
-      throw new ExampleException(failure);
+      throw new HarnessException(failure);
     }
   }
 

@@ -5,7 +5,7 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public abstract class ComparisonCommand extends BenchCommand {
     List<Workload> selected =
         workloads.stream().filter(each -> only.isEmpty() || only.contains(each.name())).toList();
     if (selected.isEmpty()) {
-      throw new ExampleException("unknown workload; see " + command.qualifiedName() + " --help");
+      throw new HarnessException("unknown workload; see " + command.qualifiedName() + " --help");
     }
     return selected;
   }
@@ -88,7 +88,7 @@ public abstract class ComparisonCommand extends BenchCommand {
     flags.addAll(serverFlags);
     if (profileDir != null) {
       if (!List.of(Subject.BALSA, Subject.ETCD).containsAll(systems)) {
-        throw new ExampleException(
+        throw new HarnessException(
             "--profile needs new clusters without TLS: --target must be balsa or etcd");
       }
       flags.add(Profiler.MEMBER_FLAG);

@@ -1,9 +1,9 @@
 package io.balsa.examples.bench.kv;
 
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
@@ -80,7 +80,7 @@ public final class Connections implements AutoCloseable {
           .trustManager(InsecureTrustManagerFactory.INSTANCE)
           .build();
     } catch (SSLException e) {
-      throw new ExampleException("can't set up TLS: " + e, e);
+      throw new HarnessException("can't set up TLS: " + e, e);
     }
   }
 
@@ -119,7 +119,7 @@ public final class Connections implements AutoCloseable {
         continue; // This member is down, but another one may be the leader.
       }
     }
-    throw new ExampleException("no member reports itself as the leader");
+    throw new HarnessException("no member reports itself as the leader");
   }
 
   @Override

@@ -1,12 +1,12 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
@@ -36,7 +36,7 @@ public final class Filler {
         return;
       }
       if (tries == TRIES_MAX) {
-        throw new ExampleException("can't fill the store: " + tally.firstError());
+        throw new HarnessException("can't fill the store: " + tally.firstError());
       }
     }
   }

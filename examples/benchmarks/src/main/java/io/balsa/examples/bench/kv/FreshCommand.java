@@ -5,7 +5,7 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -99,11 +99,11 @@ public final class FreshCommand extends BenchCommand {
   protected void measure(Report report) {
     List<String> systems = targets.chosenWithoutTls(report);
     if (!List.of(Subject.BALSA, Subject.ETCD).containsAll(systems)) {
-      throw new ExampleException(
+      throw new HarnessException(
           "bench fresh starts its own clusters: --target must be balsa or etcd");
     }
     if (chosen(rounds, 1, 1) < 1 || chosen(seconds, 1, 1) < 1) {
-      throw new ExampleException("--rounds and --seconds must be at least 1");
+      throw new HarnessException("--rounds and --seconds must be at least 1");
     }
     if (!isQuick()) {
       report.progress("warming up the load generator");

@@ -2,7 +2,7 @@ package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -98,7 +98,7 @@ public final class KvCommand extends ComparisonCommand {
             .filter(workload -> counts.isEmpty() || counts.contains(workload.clients()))
             .toList();
     if (chosen.isEmpty()) {
-      throw new ExampleException("no workload has " + counts + " clients");
+      throw new HarnessException("no workload has " + counts + " clients");
     }
     return chosen;
   }

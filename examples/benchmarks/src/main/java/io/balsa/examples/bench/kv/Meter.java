@@ -2,7 +2,7 @@ package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.measure.Usage;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +41,7 @@ public final class Meter {
     long ownCpuMicros = Usage.ownCpuMicros() - ownBefore;
     tally.awaitIdle(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
     if (tally.latency().count() == 0 && tally.errors() > 0) {
-      throw new ExampleException(subject.name() + ": no call succeeded; " + tally.firstError());
+      throw new HarnessException(subject.name() + ": no call succeeded; " + tally.firstError());
     }
     Optional<Usage> after = Usage.whenIdle(subject::usage, span.measured().multipliedBy(2));
     OptionalLong writtenAfter = subject.writtenBytes();

@@ -1,10 +1,10 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -99,7 +99,7 @@ final class QuietLoad {
 
   private static void await(CountDownLatch latch, String problem) {
     if (!Await.opens(latch, Duration.ofSeconds(WAIT_SECONDS_MAX))) {
-      throw new ExampleException(latch.getCount() + " " + problem);
+      throw new HarnessException(latch.getCount() + " " + problem);
     }
   }
 

@@ -2,14 +2,10 @@ package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.measure.DiskCounter;
 import io.balsa.examples.bench.measure.Usage;
-import io.balsa.examples.client.ClusterClient;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Programs;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -21,7 +17,11 @@ import org.jspecify.annotations.Nullable;
 /** The measured cluster: a new cluster of Balsa or etcd, or a cluster that is already running. Thread-safe. */
 public final class Subject implements AutoCloseable {
   private static final int MEMBERS = 3;
-  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A member with much data takes long to start. */
+  public static final Duration PATIENCE = Duration.ofMinutes(10);
+
   public static final String BALSA = "balsa";
   public static final String ETCD = "etcd";
 
@@ -30,11 +30,11 @@ public final class Subject implements AutoCloseable {
 
   private final String name;
   private final List<InetSocketAddress> endpoints;
-  private final @Nullable LocalCluster cluster;
+  private final @Nullable Cluster cluster;
   private final boolean tls;
 
   private Subject(
-      String name, List<InetSocketAddress> endpoints, @Nullable LocalCluster cluster, boolean tls) {
+      String name, List<InetSocketAddress> endpoints, @Nullable Cluster cluster, boolean tls) {
     this.name = name;
     this.tls = tls;
     this.endpoints = List.copyOf(endpoints);
@@ -45,18 +45,17 @@ public final class Subject implements AutoCloseable {
     return target.endsWith(TLS);
   }
 
-  private static Installation etcd(Map<String, String> environment) {
-    Path server =
-        Programs.onPath(ETCD)
-            .orElseThrow(
-                () -> new ExampleException("etcd isn't on the PATH (Debian package: etcd-server)"));
-    return new Installation(Installation.rootDir(), server, environment);
-  }
-
   private static Subject start(
-      String name, Installation installation, int members, List<String> flags) {
+      String name, ServerProgram program, int members, List<String> flags) {
     boolean tls = usesTls(name);
-    LocalCluster cluster = LocalCluster.startTemporary(installation, members, flags, tls);
+    Cluster cluster =
+        Cluster.of(program)
+            .size(members)
+            .flags(tls ? List.of("--auto-tls", "--peer-auto-tls") : List.of())
+            .flags(flags)
+            .patience(PATIENCE)
+            .callTimeout(CALL_TIMEOUT)
+            .start();
     List<InetSocketAddress> endpoints =
         cluster.members().stream().map(member -> address(member.endpoint())).toList();
     return new Subject(name, endpoints, cluster, tls);
@@ -89,23 +88,17 @@ public final class Subject implements AutoCloseable {
   private static Subject open(
       String target, int members, List<String> flags, Map<String, String> etcdEnvironment) {
     return switch (target) {
-      case BALSA, BALSA + TLS -> start(target, Installation.find(), members, flags);
-      case ETCD, ETCD + TLS -> start(target, etcd(etcdEnvironment), members, flags);
+      case BALSA, BALSA + TLS -> start(target, ServerProgram.balsa(), members, flags);
+      case ETCD, ETCD + TLS ->
+          start(target, ServerProgram.etcd().withEnvironment(etcdEnvironment), members, flags);
       default -> at(target);
     };
-  }
-
-  /** Waits until a member reports itself as the leader, and returns it. */
-  public static MemberSpec awaitLeader(LocalCluster cluster) {
-    try (ClusterClient client = new ClusterClient(cluster.members(), STATUS_TIMEOUT)) {
-      return client.awaitLeader();
-    }
   }
 
   private static InetSocketAddress address(String endpoint) {
     int colon = endpoint.lastIndexOf(':');
     if (colon < 0) {
-      throw new ExampleException("an endpoint must be HOST:PORT, not " + endpoint);
+      throw new HarnessException("an endpoint must be HOST:PORT, not " + endpoint);
     }
     return new InetSocketAddress(
         endpoint.substring(0, colon), Integer.parseInt(endpoint.substring(colon + 1)));
@@ -130,20 +123,19 @@ public final class Subject implements AutoCloseable {
   }
 
   /** Returns the measured cluster if this process started it, otherwise empty. */
-  public Optional<LocalCluster> cluster() {
+  public Optional<Cluster> cluster() {
     return Optional.ofNullable(cluster);
   }
 
   /** Like {@link #cluster}, for a benchmark that controls the members' processes. */
-  public LocalCluster ownCluster() {
+  public Cluster ownCluster() {
     return cluster()
-        .orElseThrow(() -> new ExampleException("this benchmark can't use a running cluster"));
+        .orElseThrow(() -> new HarnessException("this benchmark can't use a running cluster"));
   }
 
   public Optional<Usage> usage() {
     return cluster()
-        .flatMap(
-            mine -> Usage.of(mine.members().stream().map(m -> mine.process(m).pid()).toList()));
+        .flatMap(mine -> Usage.of(mine.members().stream().map(m -> m.process().pid()).toList()));
   }
 
   /** Returns the number of bytes that all processes have written to the members' disk. */
@@ -153,6 +145,6 @@ public final class Subject implements AutoCloseable {
 
   @Override
   public void close() {
-    cluster().ifPresent(LocalCluster::close);
+    cluster().ifPresent(Cluster::close);
   }
 }

@@ -2,8 +2,8 @@ package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.measure.Latency;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +41,7 @@ public final class Tally {
   public void passAtLeastOne(Duration duration) {
     pass(duration);
     if (!ranOut && errors == 0 && !Await.opens(first, Duration.ofSeconds(FIRST_SECONDS_MAX))) {
-      throw new ExampleException("no response within " + FIRST_SECONDS_MAX + " s");
+      throw new HarnessException("no response within " + FIRST_SECONDS_MAX + " s");
     }
   }
 
@@ -90,7 +90,7 @@ public final class Tally {
   /** Waits until all clients have stopped. All results are then visible to the calling thread. */
   public void awaitIdle(long time, TimeUnit unit) {
     if (!Await.result(() -> idle.await(time, unit))) {
-      throw new ExampleException(
+      throw new HarnessException(
           idle.getCount() + " clients are still waiting for a response after " + time + " " + unit);
     }
   }

@@ -1,8 +1,8 @@
 package io.balsa.examples.bench.kv;
 
 import io.balsa.examples.bench.report.Report;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.Programs;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Option;
@@ -20,7 +20,7 @@ public final class TargetOptions {
   /** Like {@link #chosen}, for a benchmark that can't encrypt its connections. */
   public List<String> chosenWithoutTls(Report report) {
     if (targets.stream().anyMatch(Subject::usesTls)) {
-      throw new ExampleException("only bench kv supports targets with TLS");
+      throw new HarnessException("only bench kv supports targets with TLS");
     }
     return chosen(report);
   }

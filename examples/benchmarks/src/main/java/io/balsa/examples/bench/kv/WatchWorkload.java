@@ -2,11 +2,11 @@ package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -98,7 +98,7 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
 
     void awaitCreated() {
       if (!Await.opens(created, Duration.ofSeconds(CREATE_SECONDS_MAX))) {
-        throw new ExampleException(
+        throw new HarnessException(
             created.getCount() + " watchers couldn't be created; " + failure);
       }
     }
@@ -138,7 +138,7 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
 
     void throwIfFailed() {
       if (!failure.isEmpty()) {
-        throw new ExampleException("the watch failed: " + failure);
+        throw new HarnessException("the watch failed: " + failure);
       }
     }
 

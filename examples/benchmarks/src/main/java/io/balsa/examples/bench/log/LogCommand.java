@@ -7,7 +7,7 @@ import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.storage.rocksdb.RocksLogStore;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.log;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -46,7 +46,7 @@ final class RawTarget implements LogTarget {
       }
       return new RawTarget(file, allocated);
     } catch (IOException e) {
-      throw new ExampleException("can't write in " + directory + ": " + e.getMessage(), e);
+      throw new HarnessException("can't write in " + directory + ": " + e.getMessage(), e);
     }
   }
 
@@ -69,7 +69,7 @@ final class RawTarget implements LogTarget {
       writeAll(file, bytes);
       file.force(false);
     } catch (IOException e) {
-      throw new ExampleException("can't write: " + e.getMessage(), e);
+      throw new HarnessException("can't write: " + e.getMessage(), e);
     }
   }
 
@@ -86,7 +86,7 @@ final class RawTarget implements LogTarget {
     try {
       file.close();
     } catch (IOException e) {
-      throw new ExampleException("can't close: " + e.getMessage(), e);
+      throw new HarnessException("can't close: " + e.getMessage(), e);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.micro;
 
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;

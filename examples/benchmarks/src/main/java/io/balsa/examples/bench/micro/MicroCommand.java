@@ -4,7 +4,7 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.profile.GCProfiler;
@@ -67,7 +67,7 @@ public final class MicroCommand extends BenchCommand {
               .forks(1)
               .shouldFailOnError(true)
               .addProfiler(GCProfiler.class)
-              .jvmArgs("-Xmx1g", "-Dlogback.configurationFile=io/balsa/examples/logback.xml")
+              .jvmArgs("-Xmx1g", "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml")
               .verbosity(VerboseMode.SILENT);
       TimeValue time = isQuick() ? TimeValue.milliseconds(200) : TimeValue.seconds(1);
       chosen
@@ -77,12 +77,12 @@ public final class MicroCommand extends BenchCommand {
           .measurementTime(time);
       var results = new Runner(chosen.build()).run();
       if (results.isEmpty()) {
-        throw new ExampleException("no benchmark matches " + pattern);
+        throw new HarnessException("no benchmark matches " + pattern);
       }
       report.begin(COLUMNS);
       results.forEach(result -> report.add(row(result)));
     } catch (RunnerException e) {
-      throw new ExampleException("a benchmark failed: " + e.getMessage(), e);
+      throw new HarnessException("a benchmark failed: " + e.getMessage(), e);
     }
   }
 

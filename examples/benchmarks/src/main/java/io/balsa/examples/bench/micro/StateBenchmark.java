@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.micro;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.process.Trees;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
@@ -11,6 +10,7 @@ import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import java.nio.ByteBuffer;

@@ -1,7 +1,6 @@
 package io.balsa.examples.bench.micro;
 
 import com.google.protobuf.ByteString;
-import io.balsa.examples.process.Trees;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.PutRequest;
@@ -13,6 +12,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchSink;

@@ -1,9 +1,9 @@
 package io.balsa.examples.bench.profile;
 
 import io.balsa.examples.bench.measure.ThreadUsage;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -53,19 +53,19 @@ public final class Profiler {
   /** Creates the directory if it doesn't exist, and checks that it is writable. */
   public Profiler(Path dir) {
     if (Files.exists(dir) && !Files.isDirectory(dir)) {
-      throw new ExampleException("--profile: " + dir + " isn't a directory");
+      throw new HarnessException("--profile: " + dir + " isn't a directory");
     }
     try {
       this.dir = Files.createDirectories(dir);
       Files.delete(Files.createTempFile(dir, "profile", null));
     } catch (IOException e) {
-      throw new ExampleException("--profile: can't write to " + dir + ": " + e, e);
+      throw new HarnessException("--profile: can't write to " + dir + ": " + e, e);
     }
   }
 
   /** Runs a round, and writes the share of each thread pool in the members' CPU time to {@code NAME-threads.txt}. */
-  public void writeThreadShares(String name, LocalCluster cluster, Consumer<Runnable> round) {
-    List<Long> pids = cluster.members().stream().map(m -> cluster.process(m).pid()).toList();
+  public void writeThreadShares(String name, Cluster cluster, Consumer<Runnable> round) {
+    List<Long> pids = cluster.members().stream().map(m -> m.process().pid()).toList();
     AtomicReference<ThreadUsage> start = new AtomicReference<>();
     round.accept(() -> start.set(usageOf(pids)));
     ThreadUsage before = Objects.requireNonNull(start.get(), "the load hasn't begun");
@@ -76,7 +76,7 @@ public final class Profiler {
           file,
           ThreadShares.format(after.since(before), after.totalMicros() - before.totalMicros()));
     } catch (IOException e) {
-      throw new ExampleException("can't write " + file + ": " + e, e);
+      throw new HarnessException("can't write " + file + ": " + e, e);
     }
   }
 
@@ -84,7 +84,7 @@ public final class Profiler {
     try {
       return ThreadUsage.of(pids);
     } catch (IOException e) {
-      throw new ExampleException("can't read the CPU time of the members' threads: " + e, e);
+      throw new HarnessException("can't read the CPU time of the members' threads: " + e, e);
     }
   }
 
@@ -95,18 +95,14 @@ public final class Profiler {
    * @return false if the members have no profiler, like those of the native package
    */
   public boolean record(
-      String name,
-      LocalCluster cluster,
-      Format format,
-      Duration duration,
-      Consumer<Runnable> round) {
+      String name, Cluster cluster, Format format, Duration duration, Consumer<Runnable> round) {
     long seconds = duration.plusMillis(999).toSeconds();
     HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    List<MemberSpec> members = cluster.members();
+    List<ClusterMember> members = cluster.members();
     List<CompletableFuture<HttpResponse<byte[]>>> responses = new ArrayList<>();
     round.accept(
         () -> {
-          for (MemberSpec member : members) {
+          for (ClusterMember member : members) {
             URI page = URI.create(member.clientUrl() + format.page + "?seconds=" + seconds);
             responses.add(
                 http.sendAsync(
@@ -123,7 +119,7 @@ public final class Profiler {
         }
         Files.write(file, bodyOf(response));
       } catch (IOException | CompletionException e) {
-        throw new ExampleException("can't record " + file + ": " + e.getMessage(), e);
+        throw new HarnessException("can't record " + file + ": " + e.getMessage(), e);
       }
     }
     return true;

@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.raft;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ enum Contender {
         .findFirst()
         .orElseThrow(
             () ->
-                new ExampleException(
+                new HarnessException(
                     "unknown system "
                         + option
                         + "; systems: "
@@ -65,9 +65,9 @@ enum Contender {
           .filter(jar -> jar.matches(artifact + "-[0-9].*[.]jar"))
           .map(jar -> jar.substring(artifact.length() + 1, jar.length() - ".jar".length()))
           .findFirst()
-          .orElseThrow(() -> new ExampleException(artifact + " not found in " + peers));
+          .orElseThrow(() -> new HarnessException(artifact + " not found in " + peers));
     } catch (IOException e) {
-      throw new ExampleException("can't read " + peers + ": run ./mvnw package first", e);
+      throw new HarnessException("can't read " + peers + ": run ./mvnw package first", e);
     }
   }
 
@@ -83,7 +83,7 @@ enum Contender {
       jars.filter(jar -> TRIAL_NEEDS.matcher(jar.getFileName().toString()).matches())
           .forEach(jar -> classPath.add(jar.toString()));
     } catch (IOException e) {
-      throw new ExampleException("can't read " + lib + ": run ./mvnw package first", e);
+      throw new HarnessException("can't read " + lib + ": run ./mvnw package first", e);
     }
     return classPath;
   }

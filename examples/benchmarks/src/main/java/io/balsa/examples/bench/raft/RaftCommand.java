@@ -6,8 +6,7 @@ import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -100,7 +99,7 @@ public final class RaftCommand extends BenchCommand {
   protected void measure(Report report) {
     // The enum starts with Balsa, because the other results are compared with its results.
     List<Contender> contenders = systems.stream().map(Contender::of).distinct().sorted().toList();
-    Path dist = Installation.rootDir().resolve("examples/benchmarks/target/dist");
+    Path dist = Trees.repository().resolve("examples/benchmarks/target/dist");
     Path root = scratch.directory("bench-raft");
     Map<String, Row> balsa = new LinkedHashMap<>();
     atEnd(() -> Trees.delete(root));

@@ -3,11 +3,11 @@ package io.balsa.examples.bench.raft;
 import io.balsa.examples.bench.raft.trial.TrialMain;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.ExitHook;
-import io.balsa.examples.process.FreePorts;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -34,7 +34,7 @@ final class Trial {
           "--add-opens=java.base/java.lang=ALL-UNNAMED",
           "--add-opens=java.base/java.nio=ALL-UNNAMED",
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-          "-Dlogback.configurationFile=io/balsa/examples/logback.xml");
+          "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml");
 
   /** The measured cases: every combination of a payload size and a number of proposals in flight. Immutable. */
   record Plan(
@@ -70,14 +70,14 @@ final class Trial {
       }
       if (Await.result(process::waitFor) != 0) {
         String words = Files.readString(errors);
-        throw new ExampleException(
+        throw new HarnessException(
             contender.option()
                 + " failed: "
                 + words.substring(Math.max(0, words.length() - WORDS_SHOWN)));
       }
       return rows;
     } catch (IOException e) {
-      throw new ExampleException("can't run " + contender.option() + ": " + e.getMessage(), e);
+      throw new HarnessException("can't run " + contender.option() + ": " + e.getMessage(), e);
     } finally {
       Trees.delete(dir);
     }

@@ -9,16 +9,12 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.LocalCluster;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Startup;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,7 +55,6 @@ public final class RecoveryCommand extends BenchCommand {
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
   private static final int PREFIX = 7;
   private static final double MIB = 1 << 20;
-  private static final Duration READY_DEADLINE = Duration.ofMinutes(10);
 
   @Mixin private TargetOptions targets = new TargetOptions();
 
@@ -99,17 +94,17 @@ public final class RecoveryCommand extends BenchCommand {
       report.progress(single.name() + " was ready after " + (long) emptyMillis + " ms");
     }
     try (Subject subject = Subject.open(target, FLAGS)) {
-      LocalCluster cluster = subject.ownCluster();
+      Cluster cluster = subject.ownCluster();
       report.progress(target + ": putting " + count + " keys");
       long fillStart = System.nanoTime();
       try (Connections connections = subject.connect(6)) {
         Filler.fill(connections, PREFIX, count, valueBytes);
       }
       double fillSeconds = millisSince(fillStart) / 1e3;
-      int leader = cluster.members().indexOf(Subject.awaitLeader(cluster));
+      int leader = cluster.awaitLeader().number();
       int victim = (leader + 1) % subject.endpoints().size();
-      MemberSpec member = cluster.members().get(victim);
-      double loaded = resident(cluster, member);
+      ClusterMember member = cluster.members().get(victim);
+      double loaded = resident(member);
       List<Row> restarts = new ArrayList<>();
       int restartCount = chosen(tries, 1, 3);
       for (int i = 1; i <= restartCount; i++) {
@@ -128,33 +123,26 @@ public final class RecoveryCommand extends BenchCommand {
   }
 
   private static Row restart(
-      LocalCluster cluster, MemberSpec member, InetSocketAddress endpoint, int count) {
-    cluster.kill(member);
+      Cluster cluster, ClusterMember member, InetSocketAddress endpoint, int count) {
+    member.kill();
     long start = System.nanoTime();
-    cluster.launch(member);
-    Startup.awaitHealthy(Map.of(member, cluster.process(member)), READY_DEADLINE);
+    member.start();
     double readyMillis;
     double countedMillis;
     try (Connections connections = Connections.open(List.of(endpoint), 1, false)) {
-      Await.until(
-          "the member has the last key",
-          READY_DEADLINE,
-          () -> Filler.hasLast(connections, PREFIX, count));
+      cluster.await(() -> Filler.hasLast(connections, PREFIX, count));
       readyMillis = millisSince(start);
-      Await.until(
-          "the member has every key",
-          READY_DEADLINE,
-          () -> Filler.isFilled(connections, PREFIX, count));
+      cluster.await(() -> Filler.isFilled(connections, PREFIX, count));
       countedMillis = millisSince(start);
     }
     return new Row()
         .with("readyMillis", readyMillis)
         .with("countedMillis", countedMillis)
-        .with("residentMebibytes", resident(cluster, member));
+        .with("residentMebibytes", resident(member));
   }
 
-  private static double resident(LocalCluster cluster, MemberSpec member) {
-    return Usage.of(List.of(cluster.process(member).pid()))
+  private static double resident(ClusterMember member) {
+    return Usage.of(List.of(member.process().pid()))
         .map(usage -> usage.residentBytes() / MIB)
         .orElse(Double.NaN);
   }

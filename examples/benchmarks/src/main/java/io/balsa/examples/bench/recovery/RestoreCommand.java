@@ -8,19 +8,14 @@ import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.examples.process.ClusterSpec;
-import io.balsa.examples.process.Installation;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.ProcessRef;
-import io.balsa.examples.process.Programs;
-import io.balsa.examples.process.SnapshotRestore;
-import io.balsa.examples.process.Startup;
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -58,7 +53,6 @@ public final class RestoreCommand extends BenchCommand {
   private static final List<String> FLAGS = List.of("--quota-backend-bytes=34359738368");
   private static final int PREFIX = 7;
   private static final double MIB = 1 << 20;
-  private static final Duration READY_DEADLINE = Duration.ofMinutes(10);
 
   @Option(
       names = "--keys",
@@ -93,16 +87,13 @@ public final class RestoreCommand extends BenchCommand {
   public RestoreCommand() {}
 
   /** The program that creates a data directory, and the server that uses it. */
-  private record Contender(Path restorer, Installation server) {}
+  private record Contender(Path restorer, ServerProgram server) {}
 
   @Override
   protected void measure(Report report) {
-    Installation home = Installation.find();
+    ServerProgram home = ServerProgram.balsa();
     Contender balsa = new Contender(home.tool(), home);
-    Contender etcd =
-        new Contender(
-            Programs.requireOnPath("etcdutl"),
-            new Installation(home.root(), Programs.requireOnPath("etcd")));
+    Contender etcd = new Contender(Programs.requireOnPath("etcdutl"), ServerProgram.etcd());
     Path dir = Trees.temporary("balsa-restore-");
     atEnd(() -> Trees.delete(dir));
     Path file = snapshot == null ? dir.resolve("snapshot.db") : snapshot;
@@ -120,7 +111,7 @@ public final class RestoreCommand extends BenchCommand {
             chosen(tries, 1, 3),
             List.of(Subject.ETCD, Subject.BALSA),
             name ->
-                restore(name.equals(Subject.ETCD) ? etcd : balsa, file, dir.resolve(name))
+                restore(name.equals(Subject.ETCD) ? etcd : balsa, file)
                     .with("system", name)
                     .with(size)));
   }
@@ -134,7 +125,7 @@ public final class RestoreCommand extends BenchCommand {
         Filler.fillDifferent(connections, PREFIX, count, valueBytes);
       }
       report.progress("etcd: saving a snapshot");
-      String endpoint = MemberSpec.HOST + ":" + etcd.endpoints().get(0).getPort();
+      String endpoint = etcd.ownCluster().member(0).endpoint();
       var unused =
           Programs.run(
               Programs.requireOnPath("etcdctl"),
@@ -142,23 +133,21 @@ public final class RestoreCommand extends BenchCommand {
     }
   }
 
-  private Row restore(Contender contender, Path file, Path dir) {
-    ClusterSpec cluster = ClusterSpec.onFreePorts(dir, 1, FLAGS);
-    MemberSpec member = cluster.members().get(0);
-    long cpuBefore = Usage.exitedChildrenCpuMicros();
-    long start = System.nanoTime();
-    SnapshotRestore.run(
-        contender.restorer(),
-        file,
-        cluster,
-        skipsHashCheck ? new String[] {"--skip-hash-check"} : new String[0]);
-    double restoreSeconds = secondsSince(start);
-    long started = System.nanoTime();
-    ProcessRef running = contender.server().start(cluster, member);
-    try {
-      Startup.awaitHealthy(Map.of(member, running), READY_DEADLINE);
+  private Row restore(Contender contender, Path file) {
+    try (Cluster cluster =
+        Cluster.of(contender.server()).size(1).flags(FLAGS).patience(Subject.PATIENCE).build()) {
+      ClusterMember member = cluster.member(0);
+      long cpuBefore = Usage.exitedChildrenCpuMicros();
+      long start = System.nanoTime();
+      cluster.restore(
+          contender.restorer(),
+          file,
+          skipsHashCheck ? new String[] {"--skip-hash-check"} : new String[0]);
+      double restoreSeconds = secondsSince(start);
+      long started = System.nanoTime();
+      member.start();
       double startSeconds = secondsSince(started);
-      long startCpu = Usage.of(List.of(running.pid())).map(Usage::cpuMicros).orElse(0L);
+      long startCpu = Usage.of(List.of(member.process().pid())).map(Usage::cpuMicros).orElse(0L);
       long restoreCpu = Usage.exitedChildrenCpuMicros() - cpuBefore;
       return new Row()
           .with("restoreSeconds", restoreSeconds)
@@ -166,10 +155,6 @@ public final class RestoreCommand extends BenchCommand {
           .with("totalSeconds", restoreSeconds + startSeconds)
           .with("cpuSeconds", (restoreCpu + startCpu) / 1e6)
           .with("diskMebibytes", Trees.bytes(member.dataDir()) / MIB);
-    } finally {
-      running.kill();
-      running.awaitExit(READY_DEADLINE);
-      Trees.delete(dir);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.balsa.examples.bench.report;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.ProgressLine;
+import io.balsa.kv.testkit.command.ProgressLine;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -97,7 +97,7 @@ public final class Report {
         Files.writeString(json, text, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
       }
     } catch (IOException e) {
-      throw new ExampleException("can't write " + json + ": " + e.getMessage(), e);
+      throw new HarnessException("can't write " + json + ": " + e.getMessage(), e);
     }
   }
 }

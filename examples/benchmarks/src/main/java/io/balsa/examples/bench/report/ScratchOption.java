@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.report;
 
-import io.balsa.examples.process.Trees;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -2,8 +2,9 @@ package io.balsa.examples.bench.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.examples.bench.failover.WriteLoad.Put;
+import io.balsa.kv.testkit.cluster.WriteLoad;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Calculation of outages. */
@@ -17,29 +18,37 @@ class OutageTest {
   void silenceIsLongestTimeWithoutAcknowledgement() {
     Outage outage =
         outage(
-            new Put(OTHER, 900, 990, true),
-            new Put(OTHER, 990, 1_100, true),
-            new Put(OTHER, 1_100, 1_700, true),
-            new Put(OTHER, 1_700, 1_800, true));
+            put(OTHER, 900, 990, true),
+            put(OTHER, 990, 1_100, true),
+            put(OTHER, 1_100, 1_700, true),
+            put(OTHER, 1_700, 1_800, true));
 
     assertThat(outage.silenceNanos()).isEqualTo(600);
   }
 
   @Test
   void unfinishedSilenceLastsUntilEndOfMeasurement() {
-    assertThat(outage(new Put(OTHER, 990, 1_100, true)).silenceNanos()).isEqualTo(900);
+    assertThat(outage(put(OTHER, 990, 1_100, true)).silenceNanos()).isEqualTo(900);
     assertThat(outage().silenceNanos()).isEqualTo(END - FAULT);
   }
 
   @Test
   void ignoresFailuresAtStoppedMember() {
-    assertThat(outage(new Put(VICTIM, 1_001, 1_002, false)).failed()).isZero();
-    assertThat(outage(new Put(VICTIM, 999, 1_002, false)).failed()).isEqualTo(1);
-    assertThat(outage(new Put(OTHER, 1_001, 1_002, false)).failed()).isEqualTo(1);
-    assertThat(outage(new Put(OTHER, 900, 999, false)).failed()).isZero();
+    assertThat(outage(put(VICTIM, 1_001, 1_002, false)).failed()).isZero();
+    assertThat(outage(put(VICTIM, 999, 1_002, false)).failed()).isEqualTo(1);
+    assertThat(outage(put(OTHER, 1_001, 1_002, false)).failed()).isEqualTo(1);
+    assertThat(outage(put(OTHER, 900, 999, false)).failed()).isZero();
   }
 
-  private static Outage outage(Put... puts) {
+  private static Outage outage(WriteLoad.Attempt... puts) {
     return Outage.of(List.of(puts), VICTIM, FAULT, END);
+  }
+
+  private static WriteLoad.Attempt put(int member, long start, long end, boolean acknowledged) {
+    return new WriteLoad.Attempt(
+        member * Outage.WRITERS_PER_MEMBER,
+        start,
+        end,
+        acknowledged ? Optional.empty() : Optional.of("UNAVAILABLE"));
   }
 }

@@ -3,12 +3,12 @@ package io.balsa.examples.bench.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.FreePorts;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -46,12 +46,12 @@ class ConnectionsTest {
     List<InetSocketAddress> members = List.of(member(FOLLOWER, NONE), down());
 
     assertThatThrownBy(() -> Connections.leader(members, false))
-        .isInstanceOf(ExampleException.class)
+        .isInstanceOf(HarnessException.class)
         .hasMessage("no member reports itself as the leader");
   }
 
   private static InetSocketAddress down() {
-    return new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.take(1).get(0));
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.take());
   }
 
   private InetSocketAddress member(long self, long leader) throws IOException {

@@ -1,6 +1,5 @@
 package io.balsa.examples.chaos.client;
 
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.ClusterGrpc;
 import io.balsa.kv.proto.KVGrpc;
@@ -8,6 +7,8 @@ import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.MaintenanceGrpc;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.lock.LockGrpc;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
@@ -24,21 +25,21 @@ import java.util.concurrent.TimeUnit;
 public final class MemberCalls implements AutoCloseable {
   private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
-  private final MemberSpec member;
+  private final ClusterMember member;
   private final ManagedChannel connection;
   private final Channel channel;
   private final Duration timeout;
 
   /** @param tls empty for a plaintext connection */
   public MemberCalls(
-      MemberSpec member,
+      ClusterMember member,
       Optional<SslContext> tls,
       Duration timeout,
       ClientInterceptor... interceptors) {
     this.member = member;
     this.timeout = timeout;
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forAddress(MemberSpec.HOST, member.clientPort())
+        NettyChannelBuilder.forAddress(FreePorts.HOST, member.clientPort())
             .disableRetry()
             .maxInboundMessageSize(RESPONSE_BYTES_MAX);
     this.connection =
@@ -46,7 +47,7 @@ public final class MemberCalls implements AutoCloseable {
     this.channel = ClientInterceptors.intercept(connection, interceptors);
   }
 
-  public MemberSpec member() {
+  public ClusterMember member() {
     return member;
   }
 

@@ -2,9 +2,9 @@ package io.balsa.examples.chaos.fault;
 
 import static io.balsa.examples.chaos.fault.Fault.fault;
 
-import io.balsa.examples.chaos.cluster.ChaosCluster.Start;
+import io.balsa.examples.chaos.cluster.Supervisor.Start;
 import io.balsa.examples.chaos.fault.Fault.Injection;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -27,20 +27,18 @@ final class ClockFaults {
 
   /** Restarts a member with a wrong wall clock. */
   private static Injection offset(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String offset = FaultContext.any(random, OFFSETS);
     String description = world.text(victim) + " by " + offset;
     Path library = ExternalTools.libfaketime().orElseThrow();
-    world.cluster().kill(victim);
+    victim.kill();
     Start faked =
         new Start(
             List.of(),
             Map.of(
                 "LD_PRELOAD", library.toString(), "FAKETIME", offset, "FAKETIME_DONT_RESET", "1"));
-    world.cluster().launch(victim, faked);
+    world.supervisor().launch(victim, faked);
     return new Injection(
-        description,
-        FaultContext.between(random, 4_000, 10_000),
-        () -> world.cluster().kill(victim));
+        description, FaultContext.between(random, 4_000, 10_000), () -> victim.kill());
   }
 }

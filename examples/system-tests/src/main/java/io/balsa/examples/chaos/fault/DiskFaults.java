@@ -3,9 +3,10 @@ package io.balsa.examples.chaos.fault;
 import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.fault.Fault.Injection;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -45,8 +46,8 @@ final class DiskFaults {
 
   /** Fills a member's disk. Affects only members whose data directory is on a separate file system. */
   private static Injection fillDisk(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = FaultContext.any(random, Mounts.of(world.cluster()));
-    world.cluster().permitExit(victim);
+    ClusterMember victim = FaultContext.any(random, Mounts.of(world.cluster()));
+    world.supervisor().permitExit(victim);
     Path ballast = victim.dataDir().resolve("ballast");
     long bytes = fill(ballast);
     return new Injection(
@@ -72,21 +73,21 @@ final class DiskFaults {
     try {
       Files.deleteIfExists(ballast);
     } catch (IOException e) {
-      throw new ExampleException("can't delete " + ballast + ": " + e, e);
+      throw new HarnessException("can't delete " + ballast + ": " + e, e);
     }
   }
 
   /** Uses strace to change the result or duration of fsync. */
   private static Fault traced(String name, String meaning, String injection) {
     return fault(name, meaning, (world, random) -> trace(world, random, injection))
-        .needing("strace (Debian: strace)", world -> ExternalTools.onPath("strace").isPresent());
+        .needing("strace (Debian: strace)", world -> Programs.onPath("strace").isPresent());
   }
 
   private static Injection trace(FaultContext world, SplittableRandom random, String injection) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String name = world.text(victim);
-    world.cluster().permitExit(victim);
-    String pid = Long.toString(world.cluster().process(victim).pid());
+    world.supervisor().permitExit(victim);
+    String pid = Long.toString(victim.process().pid());
     String command =
         "strace -f -q -o /dev/null -p %s -e trace=%s -e inject=%s:%s"
             .formatted(pid, CALLS, CALLS, injection);
@@ -96,8 +97,8 @@ final class DiskFaults {
         name + " for " + hold.toMillis() + " ms", hold, () -> detach(world, victim, strace));
   }
 
-  private static void detach(FaultContext world, MemberSpec victim, Process strace) {
-    boolean stopped = !world.cluster().isRunning(victim);
+  private static void detach(FaultContext world, ClusterMember victim, Process strace) {
+    boolean stopped = !victim.isRunning();
     strace.destroy();
     if (!Await.holds(END_DEADLINE, () -> !strace.isAlive())) {
       strace.destroyForcibly();
@@ -107,9 +108,9 @@ final class DiskFaults {
 
   /** Flips bits in the files of a stopped member. */
   private static Injection corrupt(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.replaceable(random);
+    ClusterMember victim = world.replaceable(random);
     String name = world.text(victim);
-    world.cluster().kill(victim);
+    victim.kill();
     List<Path> files = files(victim.dataDir());
     Path file = FaultContext.any(random, files);
     int flips = random.nextInt(1, 9);
@@ -118,7 +119,7 @@ final class DiskFaults {
     return new Injection(
         name + ": " + flips + " bits in " + victim.dataDir().relativize(file),
         Duration.ZERO,
-        () -> world.cluster().launch(victim));
+        () -> world.supervisor().launch(victim));
   }
 
   private static List<Path> files(Path dir) {
@@ -133,7 +134,7 @@ final class DiskFaults {
       }
       return files;
     } catch (IOException e) {
-      throw new ExampleException("can't read " + dir + ": " + e, e);
+      throw new HarnessException("can't read " + dir + ": " + e, e);
     }
   }
 
@@ -147,13 +148,13 @@ final class DiskFaults {
         bytes.write(value ^ 1 << random.nextInt(Byte.SIZE));
       }
     } catch (IOException e) {
-      throw new ExampleException("can't corrupt " + file + ": " + e, e);
+      throw new HarnessException("can't corrupt " + file + ": " + e, e);
     }
   }
 
   /** Deletes all files of a member. */
   private static Injection lose(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.replaceable(random);
+    ClusterMember victim = world.replaceable(random);
     String name = world.text(victim);
     world.lose(victim);
     return new Injection(

@@ -2,10 +2,10 @@ package io.balsa.examples.chaos.fault;
 
 import static io.balsa.examples.chaos.fault.Fault.fault;
 
-import io.balsa.examples.chaos.cluster.ChaosCluster.Start;
+import io.balsa.examples.chaos.cluster.Supervisor.Start;
 import io.balsa.examples.chaos.fault.Fault.Injection;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.failpoint.Failpoint;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
@@ -58,21 +58,19 @@ public final class FailpointFaults {
   }
 
   private static Injection failpoint(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String arming = arming(random);
     String description = world.text(victim) + " " + arming;
-    world.cluster().kill(victim);
-    world.cluster().launch(victim, start(arming));
+    victim.kill();
+    world.supervisor().launch(victim, start(arming));
     return new Injection(
         description,
         FaultContext.between(random, 6_000, 12_000),
         () -> {
-          boolean exited = !world.cluster().isRunning(victim);
+          boolean exited = !victim.isRunning();
           world.log(
               victim.name() + " " + arming + (exited ? ": has exited" : ": is still running"));
-          world
-              .cluster()
-              .kill(victim); // The failpoint must not fire later, outside the fault's phase.
+          victim.kill(); // The failpoint must not fire later, outside the fault's phase.
         });
   }
 }

@@ -48,6 +48,6 @@ public record Fault(
 
   /** Returns this fault as one that takes a member away, so that the others must form a majority. */
   Fault costingMember() {
-    return exclusive().needing("at least three members", w -> w.cluster().spec().initial() >= 3);
+    return exclusive().needing("at least three members", w -> w.supervisor().initialSize() >= 3);
   }
 }

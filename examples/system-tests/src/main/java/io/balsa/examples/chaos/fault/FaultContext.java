@@ -2,16 +2,16 @@ package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.chaos.link.Links;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.LogTail;
-import io.balsa.examples.process.MemberSpec;
-import io.balsa.examples.process.Trees;
+import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.kv.proto.HashRequest;
 import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.link.Links;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Trees;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,14 +38,15 @@ public final class FaultContext {
   private static final Duration PORT_DEADLINE = Duration.ofSeconds(60);
   private static final Duration CORRUPTED_DEADLINE = Duration.ofSeconds(20);
 
-  private final ChaosCluster cluster;
-  private final Map<MemberSpec, MemberCalls> calls;
+  private final Supervisor supervisor;
+  private final Cluster cluster;
+  private final Map<ClusterMember, MemberCalls> calls;
   private final LongSupplier safeRevision;
   private final Accounts accounts;
   private final Consumer<String> log;
 
   /** The original identity of each member with corrupted files. A member that repairs itself gets a new identity. */
-  private final Map<MemberSpec, String> corrupted = new HashMap<>();
+  private final Map<ClusterMember, String> corrupted = new HashMap<>();
 
   /** Whether an alarm may be active. */
   private boolean alarmRaised;
@@ -57,27 +58,32 @@ public final class FaultContext {
    * @param safeRevision supplies the revision for the next compaction
    */
   public FaultContext(
-      ChaosCluster cluster,
-      Map<MemberSpec, MemberCalls> calls,
+      Supervisor supervisor,
+      Map<ClusterMember, MemberCalls> calls,
       LongSupplier safeRevision,
       Accounts accounts,
       Consumer<String> log) {
-    this.cluster = cluster;
+    this.supervisor = supervisor;
+    this.cluster = supervisor.cluster();
     this.calls = calls;
     this.safeRevision = safeRevision;
     this.accounts = accounts;
     this.log = log;
   }
 
-  public ChaosCluster cluster() {
+  public Cluster cluster() {
     return cluster;
+  }
+
+  Supervisor supervisor() {
+    return supervisor;
   }
 
   Links links() {
     return cluster.links();
   }
 
-  MemberCalls calls(MemberSpec member) {
+  MemberCalls calls(ClusterMember member) {
     MemberCalls found = calls.get(member);
     if (found == null) {
       throw new IllegalArgumentException(member.name() + " isn't a member of this run");
@@ -94,7 +100,7 @@ public final class FaultContext {
   }
 
   /** Returns whether the member acknowledges a write of the value to the log. The write changes no key. */
-  boolean writes(MemberSpec member, byte[] value) {
+  boolean writes(ClusterMember member, byte[] value) {
     try {
       KvWire.writeToLog(calls(member), value);
       return true;
@@ -104,9 +110,9 @@ public final class FaultContext {
   }
 
   /** Waits until the member's client port is open. Returns earlier if the member exits. */
-  void awaitPort(MemberSpec member) {
+  void awaitPort(ClusterMember member) {
     var unused =
-        Await.holds(PORT_DEADLINE, () -> !cluster.isRunning(member) || calls(member).isConnected());
+        Await.holds(PORT_DEADLINE, () -> !member.isRunning() || calls(member).isConnected());
   }
 
   long safeRevision() {
@@ -117,16 +123,16 @@ public final class FaultContext {
     log.accept(message);
   }
 
-  List<MemberSpec> members() {
+  List<ClusterMember> members() {
     return cluster.members();
   }
 
   List<String> names() {
-    return members().stream().map(MemberSpec::name).toList();
+    return members().stream().map(ClusterMember::name).toList();
   }
 
   /** Returns the member's status, or empty if it doesn't respond. */
-  Optional<StatusResponse> status(MemberSpec member) {
+  Optional<StatusResponse> status(ClusterMember member) {
     try {
       calls(member).reconnect();
       return Optional.of(calls(member).maintenance().status(StatusRequest.getDefaultInstance()));
@@ -136,12 +142,11 @@ public final class FaultContext {
   }
 
   /** Returns the member that reports itself as the leader, or the one with the highest term if several members do. */
-  Optional<MemberSpec> leader() {
-    MemberSpec leader = null;
+  Optional<ClusterMember> leader() {
+    ClusterMember leader = null;
     long term = -1;
-    for (MemberSpec member : members()) {
-      Optional<StatusResponse> status =
-          cluster.isRunning(member) ? status(member) : Optional.empty();
+    for (ClusterMember member : members()) {
+      Optional<StatusResponse> status = member.isRunning() ? status(member) : Optional.empty();
       if (status.isPresent()
           && status.get().getLeader() == status.get().getHeader().getMemberId()
           && status.get().getRaftTerm() > term) {
@@ -153,13 +158,13 @@ public final class FaultContext {
   }
 
   /** Returns the leader with probability ½, otherwise a random member. */
-  MemberSpec victim(SplittableRandom random) {
+  ClusterMember victim(SplittableRandom random) {
     boolean preferLeader = random.nextBoolean();
-    MemberSpec anyMember = any(random, members());
+    ClusterMember anyMember = any(random, members());
     return preferLeader ? leader().orElse(anyMember) : anyMember;
   }
 
-  String text(MemberSpec member) {
+  String text(ClusterMember member) {
     return member.name() + (leader().filter(member::equals).isPresent() ? " (leader)" : "");
   }
 
@@ -184,8 +189,8 @@ public final class FaultContext {
   }
 
   /** Records that the member's files are about to be corrupted. */
-  void markCorrupted(MemberSpec member) {
-    cluster.permitExit(member);
+  void markCorrupted(ClusterMember member) {
+    supervisor.permitExit(member);
     corrupted.putIfAbsent(member, identity(member));
   }
 
@@ -193,7 +198,7 @@ public final class FaultContext {
    * Returns a member whose data may be destroyed. Prefers a member with corrupted files, because the cluster may not
    * recover if a second member loses its data.
    */
-  MemberSpec replaceable(SplittableRandom random) {
+  ClusterMember replaceable(SplittableRandom random) {
     corrupted.entrySet().removeIf(member -> !identity(member.getKey()).equals(member.getValue()));
     return members().stream()
         .filter(corrupted::containsKey)
@@ -201,7 +206,7 @@ public final class FaultContext {
         .orElseGet(() -> victim(random));
   }
 
-  private static String identity(MemberSpec member) {
+  private static String identity(ClusterMember member) {
     try {
       return Files.readString(member.dataDir().resolve("identity"), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
@@ -210,7 +215,7 @@ public final class FaultContext {
   }
 
   /** Deletes all data of the stopped member. */
-  private void wipe(MemberSpec member) {
+  private void wipe(ClusterMember member) {
     Trees.deleteContents(member.dataDir());
     corrupted.remove(member);
   }
@@ -220,9 +225,9 @@ public final class FaultContext {
   }
 
   /** Kills a removed member and deletes its data. */
-  void forget(MemberSpec member) {
-    cluster.kill(member);
-    cluster.leave(member);
+  void forget(ClusterMember member) {
+    member.kill();
+    cluster.exclude(member);
     wipe(member);
   }
 
@@ -230,37 +235,37 @@ public final class FaultContext {
    * Kills the member, deletes its files and restarts it. The member must then refuse to participate until it is
    * replaced.
    */
-  void lose(MemberSpec member) {
-    cluster.kill(member);
+  void lose(ClusterMember member) {
+    member.kill();
     wipe(member);
-    cluster.permitExit(member);
-    cluster.launch(member);
+    supervisor.permitExit(member);
+    supervisor.launch(member);
   }
 
   /** Permanently removes the member and adds an empty one with the same name and addresses. */
-  void replace(MemberSpec member) {
+  void replace(ClusterMember member) {
     membership.remove(member);
     forget(member);
     membership.add(member, false);
-    cluster.join(member);
+    supervisor.join(member);
   }
 
   /** Heals the links and restarts members until all are healthy. Fails if an undamaged member doesn't recover. */
   public void restore() {
     links().heal();
-    for (MemberSpec member : members()) {
-      cluster.process(member).resume();
-      cluster.launch(member);
+    for (ClusterMember member : members()) {
+      member.process().resume();
+      supervisor.launch(member);
     }
     awaitAlarmsCleared(FAILPOINT_DEADLINE);
-    for (MemberSpec member : members()) {
-      if (cluster.isModified(member) && !awaitRecovery(member, FAILPOINT_DEADLINE)) {
+    for (ClusterMember member : members()) {
+      if (supervisor.isModified(member) && !awaitRecovery(member, FAILPOINT_DEADLINE)) {
         log.accept(
             member.name() + " didn't recover with a failpoint: restarting it without failpoints");
         restartWithoutFailpoint(member);
       }
     }
-    for (MemberSpec member : members()) {
+    for (ClusterMember member : members()) {
       if (corrupted.containsKey(member) && !awaitRecovery(member, CORRUPTED_DEADLINE)) {
         log.accept(member.name() + " didn't recover with corrupted files: replacing it");
         replace(member);
@@ -268,15 +273,15 @@ public final class FaultContext {
     }
     awaitAlarmsCleared(RESTORE_DEADLINE);
     if (!awaitAllRecovered() && !cluster.isClosed()) {
-      throw new ExampleException(
+      throw new HarnessException(
           members().stream()
-              .filter(member -> !isHealthy(member))
+              .filter(member -> !member.isHealthy())
               .map(
                   member ->
                       member.name()
-                          + (cluster.isRunning(member) ? " isn't healthy" : " has exited")
+                          + (member.isRunning() ? " isn't healthy" : " has exited")
                           + " after all faults were healed"
-                          + LogTail.print(member))
+                          + member.logTail())
               .collect(Collectors.joining("\n")));
     }
   }
@@ -286,16 +291,16 @@ public final class FaultContext {
    * member could find the damage only during the final checks. Call {@link #restore} first.
    */
   public void repairUnnoticedDamage() {
-    for (MemberSpec member : List.copyOf(corrupted.keySet())) {
+    for (ClusterMember member : List.copyOf(corrupted.keySet())) {
       if (members().contains(member) && !readsAllRows(member)) {
         log.accept(member.name() + " can't read all rows of its corrupted files");
-        var unused = Await.holds(CORRUPTED_DEADLINE, () -> !cluster.isRunning(member));
+        var unused = Await.holds(CORRUPTED_DEADLINE, () -> !member.isRunning());
         restore();
       }
     }
   }
 
-  private boolean readsAllRows(MemberSpec member) {
+  private boolean readsAllRows(ClusterMember member) {
     try {
       calls(member).reconnect();
       var unused =
@@ -323,45 +328,40 @@ public final class FaultContext {
    * make a member exit even after the fault has ended.
    */
   private boolean awaitAllRecovered() {
-    Set<MemberSpec> restarted = new HashSet<>();
+    Set<ClusterMember> restarted = new HashSet<>();
     return Await.holds(
         RESTORE_DEADLINE,
         () -> {
-          for (MemberSpec member : members()) {
-            if (!cluster.isRunning(member) && !cluster.isClosed() && restarted.add(member)) {
+          for (ClusterMember member : members()) {
+            if (!member.isRunning() && !cluster.isClosed() && restarted.add(member)) {
               log.accept(member.name() + " has exited: restarting it");
-              cluster.launch(member, ChaosCluster.Start.PLAIN);
+              supervisor.launch(member, Supervisor.Start.PLAIN);
             }
           }
-          return members().stream().allMatch(this::isHealthy) || cluster.isClosed();
+          return members().stream().allMatch(ClusterMember::isHealthy) || cluster.isClosed();
         });
-  }
-
-  private boolean isHealthy(MemberSpec member) {
-    return cluster.isRunning(member) && cluster.isHealthy(member);
   }
 
   /** Disables failpoints for all future starts, and restarts the members that run with additional options. */
   public void disarm() {
-    cluster.setStartOptions(member -> ChaosCluster.Start.PLAIN);
-    for (MemberSpec member : members()) {
-      if (cluster.isModified(member)) {
+    supervisor.setStartOptions(() -> Supervisor.Start.PLAIN);
+    for (ClusterMember member : members()) {
+      if (supervisor.isModified(member)) {
         restartWithoutFailpoint(member);
       }
     }
   }
 
-  private void restartWithoutFailpoint(MemberSpec member) {
-    cluster.kill(member);
-    cluster.launch(member, ChaosCluster.Start.PLAIN);
+  private void restartWithoutFailpoint(ClusterMember member) {
+    member.kill();
+    supervisor.launch(member, Supervisor.Start.PLAIN);
   }
 
   /** Waits until the member is healthy. Returns false if it exits or misses the deadline. */
-  boolean awaitRecovery(MemberSpec member, Duration deadline) {
+  boolean awaitRecovery(ClusterMember member, Duration deadline) {
     var unused =
         Await.holds(
-            deadline,
-            () -> !cluster.isRunning(member) || cluster.isHealthy(member) || cluster.isClosed());
-    return isHealthy(member);
+            deadline, () -> !member.isRunning() || member.isHealthy() || cluster.isClosed());
+    return member.isHealthy();
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.examples.chaos.fault;
 
-import io.balsa.examples.process.ExampleException;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ public final class Faults {
     return ALL;
   }
 
-  /** @throws ExampleException for an unknown name */
+  /** @throws HarnessException for an unknown name */
   public static List<Fault> named(List<String> names) {
     List<Fault> named = new ArrayList<>();
     for (String name : names) {
@@ -36,7 +36,7 @@ public final class Faults {
               .findFirst()
               .orElseThrow(
                   () ->
-                      new ExampleException(
+                      new HarnessException(
                           "unknown fault '"
                               + name
                               + "'; known faults: "

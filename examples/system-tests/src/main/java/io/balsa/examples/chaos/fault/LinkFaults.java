@@ -4,8 +4,8 @@ import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.chaos.fault.Fault.Injector;
-import io.balsa.examples.chaos.link.LinkConditions;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.link.LinkConditions;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -64,14 +64,14 @@ final class LinkFaults {
   }
 
   private static Injection isolate(FaultContext world, SplittableRandom random) {
-    MemberSpec leader = world.leader().orElse(world.members().get(0));
+    ClusterMember leader = world.leader().orElse(world.members().get(0));
     List<String> others = world.names().stream().filter(n -> !n.equals(leader.name())).toList();
     world.links().separate(List.of(leader.name()), others);
     return injection(world, random, leader.name());
   }
 
   private static Injection oneWay(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     boolean receiveFails = random.nextBoolean();
     String description = world.text(victim) + (receiveFails ? " can't receive" : " can't send");
     for (String other : world.names()) {
@@ -140,7 +140,7 @@ final class LinkFaults {
   private static Injection onLinksOf(
       FaultContext world, SplittableRandom random, LinkConditions weather, String how) {
     boolean everywhere = random.nextInt(3) == 0;
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     for (String one : world.names()) {
       for (String other : world.names()) {
         boolean affected = everywhere || one.equals(victim.name()) || other.equals(victim.name());

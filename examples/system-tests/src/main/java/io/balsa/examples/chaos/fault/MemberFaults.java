@@ -4,10 +4,10 @@ import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.chaos.fault.Fault.Injector;
-import io.balsa.examples.chaos.link.LinkConditions;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.link.LinkConditions;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,18 +40,18 @@ final class MemberFaults {
 
   /** Replaces a running or dead member, adds one (perhaps first as a learner), or removes one. */
   private static Injection change(FaultContext world, SplittableRandom random) {
-    if (!world.cluster().spares().isEmpty() && random.nextBoolean()) {
+    if (!world.supervisor().spares().isEmpty() && random.nextBoolean()) {
       return grow(world, random);
     }
-    boolean mayShrink = world.members().size() > world.cluster().spec().initial();
+    boolean mayShrink = world.members().size() > world.supervisor().initialSize();
     return mayShrink && random.nextBoolean() ? shrink(world, random) : replace(world, random);
   }
 
   private static Injection grow(FaultContext world, SplittableRandom random) {
-    MemberSpec member = FaultContext.any(random, world.cluster().spares());
+    ClusterMember member = FaultContext.any(random, world.supervisor().spares());
     boolean learner = random.nextBoolean();
     world.membership().add(member, learner);
-    world.cluster().join(member);
+    world.supervisor().join(member);
     if (learner) {
       world.membership().promote(member);
     }
@@ -62,7 +62,7 @@ final class MemberFaults {
   }
 
   private static Injection shrink(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.replaceable(random);
+    ClusterMember victim = world.replaceable(random);
     String name = world.text(victim);
     world.membership().remove(victim);
     world.forget(victim);
@@ -70,11 +70,11 @@ final class MemberFaults {
   }
 
   private static Injection replace(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.replaceable(random);
+    ClusterMember victim = world.replaceable(random);
     String name = world.text(victim);
     boolean dead = random.nextBoolean();
     if (dead) {
-      world.cluster().kill(victim);
+      victim.kill();
     }
     world.replace(victim);
     return new Injection("replaced " + name + (dead ? ", which was dead" : ""));
@@ -82,7 +82,7 @@ final class MemberFaults {
 
   /** Shrinks the cluster to one member and grows it again. A cluster of one member grows first. */
   private static Injection resize(FaultContext world, SplittableRandom random) {
-    int initial = world.cluster().spec().initial();
+    int initial = world.supervisor().initialSize();
     for (int size : List.of(initial == 1 ? 3 : 1, initial)) {
       while (world.members().size() != size) {
         Injector step = world.members().size() > size ? MemberFaults::shrink : MemberFaults::grow;
@@ -100,19 +100,19 @@ final class MemberFaults {
 
   /** Adds a member behind slow links and removes an old one, up to twice, without waiting for the transfers. */
   private static Injection slowMove(FaultContext world, SplittableRandom random) {
-    List<MemberSpec> old = new ArrayList<>(FaultContext.shuffled(random, world.members()));
-    MemberSpec first = world.replaceable(random);
+    List<ClusterMember> old = new ArrayList<>(FaultContext.shuffled(random, world.members()));
+    ClusterMember first = world.replaceable(random);
     old.remove(first);
     old.add(0, first);
     LinkConditions slow = LinkConditions.throttled(1_024L << random.nextInt(1, 5));
-    for (MemberSpec leaving : old.subList(0, Math.min(2, old.size()))) {
-      if (world.cluster().spares().isEmpty()) {
+    for (ClusterMember leaving : old.subList(0, Math.min(2, old.size()))) {
+      if (world.supervisor().spares().isEmpty()) {
         break;
       }
-      MemberSpec joining = FaultContext.any(random, world.cluster().spares());
+      ClusterMember joining = FaultContext.any(random, world.supervisor().spares());
       world.names().forEach(name -> world.links().set(name, joining.name(), slow));
       world.membership().add(joining, false);
-      world.cluster().join(joining);
+      world.supervisor().join(joining);
       world.awaitPort(joining); // At its first start, it compares its flags with the member list.
       world.membership().remove(leaving);
       world.forget(leaving);
@@ -124,18 +124,18 @@ final class MemberFaults {
 
   /** Fails if a write is acknowledged while a majority of the members, the newest ones, is paused. */
   private static void requireMajorityForWrites(FaultContext world) {
-    List<MemberSpec> members = world.members();
-    List<MemberSpec> minority = members.subList(0, (members.size() - 1) / 2);
-    List<MemberSpec> majority = members.subList(minority.size(), members.size());
-    majority.forEach(member -> world.cluster().process(member).pause());
+    List<ClusterMember> members = world.members();
+    List<ClusterMember> minority = members.subList(0, (members.size() - 1) / 2);
+    List<ClusterMember> majority = members.subList(minority.size(), members.size());
+    majority.forEach(member -> member.process().pause());
     world.pause(Duration.ofSeconds(1)); // Signals take effect asynchronously.
     boolean written =
         Await.holds(
             Duration.ofSeconds(3),
             () -> minority.stream().anyMatch(member -> world.writes(member, new byte[0])));
-    majority.forEach(member -> world.cluster().process(member).resume());
+    majority.forEach(member -> member.process().resume());
     if (written) {
-      throw new ExampleException(
+      throw new HarnessException(
           "a write was acknowledged while a majority of the voters "
               + world.names()
               + " was paused");

@@ -1,14 +1,14 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.kv.proto.ClusterGrpc.ClusterBlockingStub;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.proto.MemberListRequest;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberRemoveRequest;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,8 +30,8 @@ final class Membership {
     this.world = world;
   }
 
-  void remove(MemberSpec member) {
-    world.cluster().permitExit(member);
+  void remove(ClusterMember member) {
+    world.supervisor().permitExit(member);
     change(
         "remove " + member.name(),
         member,
@@ -46,12 +46,9 @@ final class Membership {
   }
 
   /** Adds the member to the cluster, but doesn't start it. */
-  void add(MemberSpec member, boolean learner) {
+  void add(ClusterMember member, boolean learner) {
     MemberAddRequest request =
-        MemberAddRequest.newBuilder()
-            .addPeerURLs(world.cluster().spec().peerUrl(member))
-            .setIsLearner(learner)
-            .build();
+        MemberAddRequest.newBuilder().addPeerURLs(member.peerUrl()).setIsLearner(learner).build();
     change(
         "add " + member.name(),
         member,
@@ -62,7 +59,7 @@ final class Membership {
   }
 
   /** Makes the running learner a voter. */
-  void promote(MemberSpec member) {
+  void promote(ClusterMember member) {
     change(
         "promote " + member.name(),
         member,
@@ -83,8 +80,8 @@ final class Membership {
   }
 
   private void change(
-      String what, MemberSpec member, Predicate<Optional<Member>> done, Attempt attempt) {
-    String url = world.cluster().spec().peerUrl(member);
+      String what, ClusterMember member, Predicate<Optional<Member>> done, Attempt attempt) {
+    String url = member.peerUrl();
     long start = System.nanoTime();
     world
         .retries()
@@ -98,7 +95,7 @@ final class Membership {
               // majority.
               world.members().stream()
                   .filter(other -> !other.equals(member))
-                  .forEach(other -> world.cluster().launch(other, ChaosCluster.Start.PLAIN));
+                  .forEach(other -> world.supervisor().launch(other, Supervisor.Start.PLAIN));
               Optional<Member> found = find(through, url);
               if (done.test(found)) {
                 return true;
@@ -111,7 +108,7 @@ final class Membership {
   /** Waits until each member lists exactly the current members, all as voters. */
   void requireSameLists() {
     Set<String> expected =
-        world.members().stream().map(world.cluster().spec()::peerUrl).collect(Collectors.toSet());
+        world.members().stream().map(ClusterMember::peerUrl).collect(Collectors.toSet());
     world
         .retries()
         .onEach(

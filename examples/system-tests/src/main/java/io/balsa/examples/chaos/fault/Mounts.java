@@ -1,11 +1,11 @@
 package io.balsa.examples.chaos.fault;
 
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.chaos.cluster.ChaosSpec;
-import io.balsa.examples.process.ExitHook;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,20 +21,15 @@ public final class Mounts implements AutoCloseable {
   private Mounts() {}
 
   /** Mounts a file system for the last initial member if a fault needs it. Must run before the member starts. */
-  public static Mounts mount(ChaosSpec spec, List<Fault> faults) {
+  public static Mounts mount(Cluster cluster, List<Fault> faults) {
     Mounts mounts = new Mounts();
     if (!faults.contains(DiskFaults.FULL_DISK)) {
       return mounts;
     }
     mounts.exitHook.register();
-    List<MemberSpec> initial = spec.initialMembers();
-    Path dir = initial.get(initial.size() - 1).dataDir();
-    try {
-      Files.createDirectories(dir);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    if (ExternalTools.onPath("mount").isPresent()
+    List<ClusterMember> initial = cluster.members();
+    Path dir = Trees.create(initial.get(initial.size() - 1).dataDir());
+    if (Programs.onPath("mount").isPresent()
         && ExternalTools.succeeds(
             List.of("mount", "-t", "tmpfs", "-o", SIZE, "none", dir.toString()))) {
       mounts.mounted.add(dir);
@@ -43,7 +38,7 @@ public final class Mounts implements AutoCloseable {
   }
 
   /** Returns the members whose data is on a separate file system. */
-  static List<MemberSpec> of(ChaosCluster cluster) {
+  static List<ClusterMember> of(Cluster cluster) {
     return cluster.members().stream().filter(member -> isMounted(member.dataDir())).toList();
   }
 

@@ -3,7 +3,6 @@ package io.balsa.examples.chaos.fault;
 import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.fault.Fault.Injection;
-import io.balsa.examples.process.MemberSpec;
 import io.balsa.kv.proto.AlarmMember;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmRequest.AlarmAction;
@@ -12,6 +11,7 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DefragmentRequest;
 import io.balsa.kv.proto.MoveLeaderRequest;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ final class OperatorFaults {
     int moves = random.nextInt(10, 60);
     int done = 0;
     for (int i = 0; i < moves; i++) {
-      MemberSpec target = FaultContext.any(random, world.members());
+      ClusterMember target = FaultContext.any(random, world.members());
       if (world.leader().filter(leader -> move(world, leader, target)).isPresent()) {
         done++;
       }
@@ -46,7 +46,7 @@ final class OperatorFaults {
     return new Injection(done + " of " + moves + " transfers completed");
   }
 
-  private static boolean move(FaultContext world, MemberSpec leader, MemberSpec target) {
+  private static boolean move(FaultContext world, ClusterMember leader, ClusterMember target) {
     try {
       long id = world.status(target).map(status -> status.getHeader().getMemberId()).orElse(0L);
       MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(id).build();
@@ -71,7 +71,7 @@ final class OperatorFaults {
       compacted = "compaction failed: " + e.getStatus().getDescription();
     }
     int defragmented = 0;
-    for (MemberSpec member : world.members()) {
+    for (ClusterMember member : world.members()) {
       try {
         var unused =
             world
@@ -87,7 +87,7 @@ final class OperatorFaults {
   }
 
   private static Injection nospace(FaultContext world, SplittableRandom random) {
-    MemberSpec member = FaultContext.any(random, world.members());
+    ClusterMember member = FaultContext.any(random, world.members());
     long id = world.status(member).map(status -> status.getHeader().getMemberId()).orElse(0L);
     String at = "at " + member.name();
     world.alarmRaised();
@@ -104,7 +104,7 @@ final class OperatorFaults {
 
   /** Deactivates all alarms through any member that responds. Returns whether this succeeded. */
   static boolean clearAlarms(FaultContext world) {
-    for (MemberSpec member : world.members()) {
+    for (ClusterMember member : world.members()) {
       try {
         for (AlarmMember alarm : setAlarm(world, member, AlarmAction.GET, 0).getAlarmsList()) {
           var unused = setAlarm(world, member, AlarmAction.DEACTIVATE, alarm.getMemberID());
@@ -118,7 +118,7 @@ final class OperatorFaults {
   }
 
   private static AlarmResponse setAlarm(
-      FaultContext world, MemberSpec member, AlarmAction action, long memberId) {
+      FaultContext world, ClusterMember member, AlarmAction action, long memberId) {
     AlarmRequest request =
         AlarmRequest.newBuilder()
             .setAction(action)

@@ -4,9 +4,9 @@ import static io.balsa.examples.chaos.fault.Fault.fault;
 
 import io.balsa.examples.chaos.fault.Fault.Injection;
 import io.balsa.examples.chaos.fault.Fault.Injector;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.MemberSpec;
-import java.nio.file.Files;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -37,32 +37,35 @@ final class ProcessFaults {
   }
 
   private static Injection kill(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    world.cluster().kill(victim);
+    victim.kill();
     return new Injection(
-        description, FaultContext.between(random, 0, 8_000), () -> world.cluster().launch(victim));
+        description,
+        FaultContext.between(random, 0, 8_000),
+        () -> world.supervisor().launch(victim));
   }
 
   private static Injection killAll(FaultContext world, SplittableRandom random) {
-    List<MemberSpec> all = world.members();
-    all.forEach(member -> world.cluster().process(member).kill());
-    all.forEach(world.cluster()::kill);
+    List<ClusterMember> all = world.members();
+    world.cluster().kill(all);
     return new Injection(
-        "all", FaultContext.between(random, 0, 2_000), () -> all.forEach(world.cluster()::launch));
+        "all",
+        FaultContext.between(random, 0, 2_000),
+        () -> all.forEach(world.supervisor()::launch));
   }
 
   private static Injection power(FaultContext world, SplittableRandom random) {
     var unused = killAll(world, random);
-    List<MemberSpec> order = FaultContext.shuffled(random, world.members());
+    List<ClusterMember> order = FaultContext.shuffled(random, world.members());
     return new Injection(
-        "power failure, then starting " + order.stream().map(MemberSpec::name).toList(),
+        "power failure, then starting " + order.stream().map(ClusterMember::name).toList(),
         Duration.ZERO,
         () -> {
-          for (MemberSpec member : order) {
-            world.cluster().launch(member);
+          for (ClusterMember member : order) {
+            world.supervisor().launch(member);
             // A new member opens no port before it has reached the others.
-            if (random.nextInt(3) > 0 && Files.exists(member.dataDir().resolve("identity"))) {
+            if (random.nextInt(3) > 0 && DataDirectory.hasIdentity(member.dataDir())) {
               world.awaitPort(member);
               world.pause(FaultContext.between(random, 0, 3_000));
             }
@@ -82,10 +85,10 @@ final class ProcessFaults {
 
   /** Writes more than a member's heap can hold, while the leader can't replicate it to one member. */
   private static Injection backlog(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    world.cluster().kill(victim);
-    List<MemberSpec> others = world.members().stream().filter(m -> !m.equals(victim)).toList();
+    victim.kill();
+    List<ClusterMember> others = world.members().stream().filter(m -> !m.equals(victim)).toList();
     byte[] value = new byte[BACKLOG_WRITE_BYTES];
     random.nextBytes(value);
     AtomicInteger written = new AtomicInteger();
@@ -99,32 +102,34 @@ final class ProcessFaults {
   }
 
   private static Injection crashLoop(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String description = world.text(victim);
     int times = random.nextInt(2, 5);
     for (int i = 0; i < times; i++) {
-      world.cluster().kill(victim);
-      world.cluster().launch(victim);
+      victim.kill();
+      world.supervisor().launch(victim);
       world.pause(FaultContext.between(random, 200, 2_500));
     }
-    world.cluster().kill(victim);
+    victim.kill();
     return new Injection(
-        description + ", " + times + " times", Duration.ZERO, () -> world.cluster().launch(victim));
+        description + ", " + times + " times",
+        Duration.ZERO,
+        () -> world.supervisor().launch(victim));
   }
 
   private static Injection pause(FaultContext world, SplittableRandom random) {
     int count = Math.min(random.nextInt(4) == 0 ? 2 : 1, world.members().size());
-    List<MemberSpec> victims =
+    List<ClusterMember> victims =
         count == 1
             ? List.of(world.victim(random))
             : FaultContext.shuffled(random, world.members()).subList(0, count);
     List<String> names = victims.stream().map(world::text).toList();
-    victims.forEach(victim -> world.cluster().process(victim).pause());
+    victims.forEach(victim -> victim.process().pause());
     long millis = pauseMillis(random, count, world.members().size());
     return new Injection(
         String.join(" and ", names) + " for " + millis + " ms",
         Duration.ofMillis(millis),
-        () -> victims.forEach(victim -> world.cluster().process(victim).resume()));
+        () -> victims.forEach(victim -> victim.process().resume()));
   }
 
   /**
@@ -137,33 +142,33 @@ final class ProcessFaults {
   }
 
   private static Injection strobe(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String description = world.text(victim);
     int times = random.nextInt(20, 60);
     for (int i = 0; i < times; i++) {
-      world.cluster().process(victim).pause();
+      victim.process().pause();
       world.pause(FaultContext.between(random, 10, 60));
-      world.cluster().process(victim).resume();
+      victim.process().resume();
       world.pause(FaultContext.between(random, 10, 60));
     }
     return new Injection(description + ", " + times + " times");
   }
 
   private static Injection stop(FaultContext world, SplittableRandom random) {
-    MemberSpec victim = world.victim(random);
+    ClusterMember victim = world.victim(random);
     String description = world.text(victim);
-    int code = world.cluster().stop(victim);
+    victim.stop();
     return new Injection(
-        description + ", exit code " + code,
+        description + ", exit code " + victim.exitCode().orElseThrow(),
         FaultContext.between(random, 0, 5_000),
-        () -> world.cluster().launch(victim));
+        () -> world.supervisor().launch(victim));
   }
 
   private static Injection rolling(FaultContext world, SplittableRandom random) {
-    List<MemberSpec> order = FaultContext.shuffled(random, world.members());
-    for (MemberSpec member : order) {
-      world.cluster().stop(member);
-      world.cluster().launch(member);
+    List<ClusterMember> order = FaultContext.shuffled(random, world.members());
+    for (ClusterMember member : order) {
+      member.stop();
+      world.supervisor().launch(member);
       // A failpoint or a cut link can prevent the recovery.
       var unused = world.awaitRecovery(member, RECOVERY_DEADLINE);
     }

@@ -2,9 +2,9 @@ package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.client.Failures;
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.ExampleException;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,11 +36,11 @@ record Retries(FaultContext world) {
     world.members().forEach(member -> repeat(what, List.of(member), attempt));
   }
 
-  private void repeat(String what, List<MemberSpec> members, Predicate<MemberCalls> attempt) {
+  private void repeat(String what, List<ClusterMember> members, Predicate<MemberCalls> attempt) {
     Map<String, String> errors = new LinkedHashMap<>();
     long start = System.nanoTime();
     while (System.nanoTime() - start < DEADLINE.toNanos() && !world.cluster().isClosed()) {
-      for (MemberSpec member : members) {
+      for (ClusterMember member : members) {
         try {
           world.calls(member).reconnect();
           if (attempt.test(world.calls(member))) {
@@ -53,7 +53,7 @@ record Retries(FaultContext world) {
       }
       Await.pause(PAUSE);
     }
-    throw new ExampleException(
+    throw new HarnessException(
         "failed to " + what + " within " + DEADLINE.toSeconds() + " s: " + errors);
   }
 }

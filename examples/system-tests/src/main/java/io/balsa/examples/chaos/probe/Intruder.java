@@ -2,7 +2,7 @@ package io.balsa.examples.chaos.probe;
 
 import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.client.Token;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -46,7 +46,7 @@ public final class Intruder {
    * @param known the revision that the member had reached before the request was sent
    * @param revision the revision of the data in the response, or 0 if the response doesn't show it
    */
-  void answered(MemberSpec member, String call, long known, long revision) {
+  void answered(ClusterMember member, String call, long known, long revision) {
     long permitted = lastPermitted;
     if (Math.max(known, revision) > permitted && reported.add(call)) {
       findings.violated(

@@ -1,9 +1,9 @@
 package io.balsa.examples.chaos.probe;
 
 import io.balsa.examples.chaos.client.MemberCalls;
-import io.balsa.examples.chaos.cluster.ChaosCluster;
-import io.balsa.examples.process.Await;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import java.io.BufferedReader;
@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  */
 public final class Probe {
   private static final Duration PAUSE = Duration.ofMillis(150);
-  private static final int JSON_TIMEOUT_MILLIS = 500;
+  private static final Duration JSON_TIMEOUT = Duration.ofMillis(500);
 
   /** The number of calls whose headers are sent while their requests are held back, for a few seconds each. */
   private static final int HELD_MAX = 8;
@@ -37,16 +37,15 @@ public final class Probe {
       "{\"create_request\":{\"key\":\"AA==\",\"range_end\":\"AA==\"}}";
   private static final Pattern JSON_REVISION = Pattern.compile("\"mod_revision\":\"(\\d+)\"");
 
-  private final ChaosCluster cluster;
+  private final Cluster cluster;
   private final MemberCalls calls;
-  private final MemberSpec member;
+  private final ClusterMember member;
   private final Revisions revisions;
   private final List<Intruder> intruders;
   private final SplittableRandom random = new SplittableRandom();
   private final Deque<Runnable> held = new ArrayDeque<>();
 
-  public Probe(
-      ChaosCluster cluster, MemberCalls calls, Revisions revisions, List<Intruder> intruders) {
+  public Probe(Cluster cluster, MemberCalls calls, Revisions revisions, List<Intruder> intruders) {
     this.cluster = cluster;
     this.calls = calls;
     this.member = calls.member();
@@ -122,10 +121,8 @@ public final class Probe {
     boolean watches = random.nextBoolean();
     String path = watches ? "/v3/watch" : "/v3/kv/range";
     long known = revisions.of(member);
-    HttpURLConnection connection = cluster.http(member, path);
+    HttpURLConnection connection = member.http(path, JSON_TIMEOUT);
     try {
-      connection.setConnectTimeout(JSON_TIMEOUT_MILLIS);
-      connection.setReadTimeout(JSON_TIMEOUT_MILLIS);
       connection.setDoOutput(true);
       intruder.token().get().ifPresent(t -> connection.setRequestProperty("Authorization", t));
       connection

@@ -1,7 +1,7 @@
 package io.balsa.examples.chaos.probe;
 
 import io.balsa.examples.chaos.checker.Findings;
-import io.balsa.examples.process.MemberSpec;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * a restart or a replacement. Thread-safe.
  */
 public final class Revisions {
-  private final Map<MemberSpec, Long> highest = new ConcurrentHashMap<>();
+  private final Map<ClusterMember, Long> highest = new ConcurrentHashMap<>();
   private final Findings findings;
 
   public Revisions(Findings findings) {
@@ -18,17 +18,17 @@ public final class Revisions {
   }
 
   /** Returns the revision that the member is known to have reached. */
-  long of(MemberSpec member) {
+  long of(ClusterMember member) {
     return highest.getOrDefault(member, 0L);
   }
 
   /** Records that the member is outside the cluster. If it joins, it must first catch up with the others. */
-  void requireCatchUp(MemberSpec member) {
+  void requireCatchUp(ClusterMember member) {
     highest.values().forEach(revision -> highest.merge(member, revision, Math::max));
   }
 
   /** @param known the result of {@link #of} before the request was sent */
-  void check(MemberSpec member, String call, long known, long revision) {
+  void check(ClusterMember member, String call, long known, long revision) {
     findings.checked();
     highest.merge(member, revision, Math::max);
     if (revision < known) {

@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.MemberClient;
-import io.balsa.kv.server.TestCluster;
+import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.server.config.ClusterDiscovery.Self;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.transport.netty.tls.TlsSettings;
 import java.net.URI;
 import java.nio.file.Path;
@@ -25,9 +26,9 @@ final class RegistryDiscoveryTest {
 
   @Test
   void membersFindEachOtherThroughRegistry(@TempDir Path dir) throws Exception {
-    try (TestCluster registry = TestCluster.stopped(dir, 1)) {
-      registry.restart(0);
-      String endpoint = registry.config(0).urls().listenClient().get(0).toString();
+    try (Cluster registry = TestClusters.stopped(dir, 1)) {
+      registry.member(0).start();
+      String endpoint = registry.member(0).config().urls().listenClient().get(0).toString();
       assertThatThrownBy(() -> discover(endpoint, "a"))
           .isInstanceOf(StartupException.class)
           .hasMessageContaining("etcdctl put /_etcd/registry/blue/_config/size 3");

@@ -1,6 +1,6 @@
 package io.balsa.examples.bench.raft.trial;
 
-import io.balsa.examples.process.Await;
+import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

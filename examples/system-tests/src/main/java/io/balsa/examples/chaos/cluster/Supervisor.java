@@ -1,0 +1,175 @@
+package io.balsa.examples.chaos.cluster;
+
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.MutualTls;
+import io.balsa.kv.testkit.cluster.Routing;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.LogTail;
+import io.balsa.kv.testkit.process.Startup;
+import io.balsa.kv.testkit.process.Trees;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Starts the members of a chaos run, renews their certificates, and records exits that no fault explains. Thread-safe. */
+public final class Supervisor implements AutoCloseable {
+  /** Flags that make rare events frequent: snapshots every few seconds, small batches, watch progress notifications. */
+  public static final List<String> EAGER_FLAGS =
+      List.of(
+          "--snapshot-count=600",
+          "--snapshot-catchup-entries=150",
+          "--compaction-batch-limit=20",
+          "--watch-progress-notify-interval=500ms");
+
+  /** The number of members that faults may add at run time. */
+  private static final int SPARE_MEMBERS = 2;
+
+  private static final long RENEWAL_SECONDS = 4;
+
+  /** The exit codes after an orderly stop, SIGKILL and SIGTERM. */
+  private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
+
+  private final Cluster cluster;
+  private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
+
+  /** The initial members keep this flag when the membership changes. */
+  private final String initialCluster;
+
+  // All guarded by this.
+  private final Set<ClusterMember> joined = new HashSet<>();
+  private final Set<ClusterMember> modified = new HashSet<>();
+  private final Set<ClusterMember> mayExit = new HashSet<>();
+  private final List<String> unexpectedExits = new ArrayList<>();
+  private Supplier<Start> startOptions = () -> Start.PLAIN;
+
+  /** Additional JVM options (such as failpoints) and environment variables (such as a clock offset) for one start. */
+  public record Start(List<String> jvmOptions, Map<String, String> environment) {
+    public static final Start PLAIN = new Start(List.of(), Map.of());
+  }
+
+  /** Creates a cluster whose members aren't running yet. */
+  public Supervisor(ServerProgram server, Path dir, int size, boolean tls) {
+    // Unlike a simple token, a signed token outlives a restart, so only the users decide on access.
+    Path key =
+        Trees.replace(dir.resolve("token.key"), "the key that signs the tokens of all members");
+    String tokens = "--auth-token=jwt,sign-method=HS256,ttl=1000h,priv-key=" + key;
+    Cluster.Builder builder =
+        Cluster.of(server.withEnvironment(Map.of("BALSA_HEAP", "32m", "BALSA_JIT", "quick")))
+            .dir(dir)
+            .size(size + SPARE_MEMBERS)
+            .routing(Routing.BY_HOST_NAME)
+            .patience(Duration.ofMinutes(1))
+            .flags(EAGER_FLAGS)
+            .flags(List.of(tokens, "--bcrypt-cost=4"));
+    if (tls) {
+      CertificateAuthority authority = new CertificateAuthority(dir, "chaos CA");
+      builder.tls(new MutualTls(authority, authority.issue("client")));
+    }
+    cluster = builder.build();
+    cluster.members().stream().skip(size).forEach(cluster::exclude);
+    initialCluster = "--initial-cluster=" + cluster.initialCluster();
+    var unused =
+        renewals.scheduleWithFixedDelay(
+            this::renewCertificates, RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private void renewCertificates() {
+    cluster.tls().ifPresent(tls -> cluster.allMembers().forEach(tls::renew));
+  }
+
+  public Cluster cluster() {
+    return cluster;
+  }
+
+  public int initialSize() {
+    return cluster.allMembers().size() - SPARE_MEMBERS;
+  }
+
+  /** Returns the members that aren't part of the cluster and may be added. */
+  public List<ClusterMember> spares() {
+    return cluster.allMembers().stream().filter(each -> !cluster.members().contains(each)).toList();
+  }
+
+  /** Sets the additional options for all later starts of members. */
+  public synchronized void setStartOptions(Supplier<Start> options) {
+    startOptions = options;
+  }
+
+  /** Starts a member that has just been added to the cluster, without additional options. */
+  public synchronized void join(ClusterMember member) {
+    cluster.include(member);
+    joined.add(member);
+    launch(member, Start.PLAIN);
+    mayExit.remove(member);
+  }
+
+  /** Starts the member unless it is running. Returns before it is ready. */
+  public synchronized void launch(ClusterMember member) {
+    launch(member, startOptions.get());
+  }
+
+  /** Like {@link #launch(ClusterMember)}, with additional options for this start only. */
+  public synchronized void launch(ClusterMember member, Start start) {
+    if (member.isRunning()) {
+      return;
+    }
+    member
+        .exitCode()
+        .filter(code -> !STOPPED.contains(code))
+        .ifPresent(code -> checkExit(member, code));
+    String flag = joined.contains(member) ? ClusterMember.JOIN : initialCluster;
+    member.launch(start.jvmOptions(), start.environment(), flag);
+    if (start.equals(Start.PLAIN)) {
+      modified.remove(member);
+    } else {
+      modified.add(member);
+    }
+  }
+
+  /** Records that a fault or a removal may make the member exit by itself, at any time until it is replaced. */
+  public synchronized void permitExit(ClusterMember member) {
+    mayExit.add(member);
+  }
+
+  /** Returns a message for each restart of a member that had exited without a reason. */
+  public synchronized List<String> unexpectedExits() {
+    return List.copyOf(unexpectedExits);
+  }
+
+  private void checkExit(ClusterMember member, int code) {
+    boolean hasReason = isModified(member) || mayExit.contains(member);
+    Optional<String> outOfMemory =
+        LogTail.of(member.logFile()).stream()
+            .filter(line -> line.contains("OutOfMemoryError"))
+            .findFirst();
+    if (!hasReason || outOfMemory.isPresent()) {
+      String reason = outOfMemory.orElse(LogTail.latestMessage(member.logFile()));
+      unexpectedExits.add(member.name() + " exited with code " + code + ": " + reason);
+    }
+  }
+
+  /** Returns whether the member was last started with additional options. */
+  public synchronized boolean isModified(ClusterMember member) {
+    return modified.contains(member);
+  }
+
+  /** Kills the members, and waits until no more files are written. */
+  @Override
+  public void close() {
+    renewals.shutdown();
+    cluster.close();
+    Await.until("no certificate is being renewed", Startup.PATIENCE, renewals::isTerminated);
+  }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package io.balsa.examples.chaos.link;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,95 @@
+package io.balsa.kv.testkit.link;
+
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * One direction of the link between two members. All connections between the members share the conditions. Thread-safe.
+ */
+final class DirectedLink {
+  private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+
+  /** Guarded by the lock. */
+  private LinkConditions weather = LinkConditions.NORMAL;
+
+  /** What happened to a chunk of bytes on the link. */
+  enum Outcome {
+    DELIVERED,
+    CORRUPTED,
+    CONNECTION_RESET
+  }
+
+  void set(LinkConditions next) {
+    lock.lock();
+    try {
+      weather = next;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  boolean isNormal() {
+    return weather().equals(LinkConditions.NORMAL);
+  }
+
+  /** Delays a chunk according to the current conditions and returns its outcome. */
+  Outcome transmit(int bytes) throws InterruptedException {
+    LinkConditions now = awaitUncut();
+    ThreadLocalRandom chance = ThreadLocalRandom.current();
+    if (chance.nextDouble() < now.resetChance()) {
+      return Outcome.CONNECTION_RESET;
+    }
+    long nanos =
+        now.delay().isZero() ? 0 : now.delay().toNanos() + chance.nextLong(now.delay().toNanos());
+    if (now.bytesPerSecond() > 0) {
+      nanos += bytes * SECOND_NANOS / now.bytesPerSecond();
+    }
+    delay(nanos);
+    awaitUncut();
+    return chance.nextDouble() < now.flipChance() ? Outcome.CORRUPTED : Outcome.DELIVERED;
+  }
+
+  LinkConditions awaitUncut() throws InterruptedException {
+    lock.lockInterruptibly();
+    try {
+      while (weather.cut()) {
+        changed.await();
+      }
+      return weather;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private LinkConditions weather() {
+    lock.lock();
+    try {
+      return weather;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Waits until the time has passed or the conditions change. */
+  private void delay(long nanos) throws InterruptedException {
+    if (nanos <= 0) {
+      return;
+    }
+    lock.lockInterruptibly();
+    try {
+      LinkConditions initial = weather;
+      long remaining = nanos;
+      while (remaining > 0 && weather == initial) {
+        remaining = changed.awaitNanos(remaining);
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.balsa.kv.testkit.link;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** All links of a cluster. Each ordered pair of members has its own conditions and proxies. Thread-safe. */
+public final class Links implements AutoCloseable {
+
+  /** An ordered pair of members. */
+  public record Direction(String from, String to) {}
+
+  private final Map<Direction, DirectedLink> wires = new LinkedHashMap<>();
+  private final Map<Direction, List<LinkProxy>> proxies = new LinkedHashMap<>();
+  private final List<LinkProxy> sharedProxies = new ArrayList<>();
+
+  /** Opens a proxy at {@code listen}, an unused address, through which {@code from} reaches a port of {@code to}. */
+  public synchronized void open(
+      String from, String to, InetSocketAddress listen, InetSocketAddress target) {
+    LinkProxy.Wires wires = wires(from, to);
+    proxies
+        .computeIfAbsent(new Direction(from, to), direction -> new ArrayList<>())
+        .add(openProxy(to, listen, target, connection -> wires));
+  }
+
+  /**
+   * Opens a proxy at {@code listen}, through which all other members reach a port of {@code to}.
+   *
+   * @param sender returns the name of the member that has opened a connection
+   */
+  public synchronized void openShared(
+      String to,
+      InetSocketAddress listen,
+      InetSocketAddress target,
+      Function<Socket, String> sender) {
+    sharedProxies.add(
+        openProxy(to, listen, target, connection -> wires(sender.apply(connection), to)));
+  }
+
+  private static LinkProxy openProxy(
+      String to,
+      InetSocketAddress listen,
+      InetSocketAddress target,
+      Function<Socket, LinkProxy.Wires> wires) {
+    try {
+      return new LinkProxy(listen, target, wires);
+    } catch (IOException e) {
+      throw new UncheckedIOException("can't listen on " + listen + " for links to " + to, e);
+    }
+  }
+
+  public void set(String from, String to, LinkConditions weather) {
+    wire(from, to).set(weather);
+  }
+
+  public void setBoth(String one, String other, LinkConditions weather) {
+    set(one, other, weather);
+    set(other, one, weather);
+  }
+
+  /** Cuts all links between the two groups. */
+  public void separate(Collection<String> side, Collection<String> otherSide) {
+    for (String one : side) {
+      for (String other : otherSide) {
+        setBoth(one, other, LinkConditions.CUT);
+      }
+    }
+  }
+
+  /** Makes the open connections from and to these members discard all bytes from now on. New connections work. */
+  public synchronized void stall(Collection<String> members) {
+    proxies.forEach(
+        (direction, linkProxies) -> {
+          if (members.contains(direction.from()) || members.contains(direction.to())) {
+            linkProxies.forEach(LinkProxy::stallAll);
+          }
+        });
+  }
+
+  /** Restores all links. Bytes that were delayed by a link are now delivered. */
+  public synchronized void heal() {
+    wires.values().forEach(wire -> wire.set(LinkConditions.NORMAL));
+  }
+
+  /** Resets all connections on impaired links, then restores all links. Bytes that were delayed by a link are lost. */
+  public synchronized void healWithResets() {
+    proxies.forEach(
+        (direction, linkProxies) -> {
+          if (!wire(direction.from(), direction.to()).isNormal()
+              || !wire(direction.to(), direction.from()).isNormal()) {
+            linkProxies.forEach(LinkProxy::resetAll);
+          }
+        });
+    heal();
+  }
+
+  @Override
+  public synchronized void close() {
+    heal();
+    proxies.values().forEach(linkProxies -> linkProxies.forEach(Links::close));
+    proxies.clear();
+    sharedProxies.forEach(Links::close);
+    sharedProxies.clear();
+  }
+
+  private static void close(LinkProxy proxy) {
+    try {
+      proxy.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException("can't close the proxy of a link", e);
+    }
+  }
+
+  private LinkProxy.Wires wires(String from, String to) {
+    return new LinkProxy.Wires(wire(from, to), wire(to, from));
+  }
+
+  private synchronized DirectedLink wire(String from, String to) {
+    return wires.computeIfAbsent(new Direction(from, to), key -> new DirectedLink());
+  }
+}

@@ -1,0 +1,65 @@
+package io.balsa.kv.testkit.process;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+
+/** Finds free ports. Another process may bind a port before the caller does, so callers must be ready to retry. */
+public final class FreePorts {
+
+  /** The address on which all servers listen. */
+  public static final String HOST = "127.0.0.1";
+
+  // Below the ephemeral range, so that an outgoing connection can't occupy the port of a member
+  // that is down. Up to six test processes that run at the same time have separate ranges.
+  private static final int SIZE = 3_400;
+  private static final int FROM =
+      12_000 + SIZE * Math.floorMod(Integer.getInteger("balsa.test.fork", 1) - 1, 6);
+
+  private static int next = ThreadLocalRandom.current().nextInt(SIZE);
+
+  private FreePorts() {}
+
+  /** Returns a port that no recent call has returned. */
+  public static int take() {
+    return take(1).get(0);
+  }
+
+  /** Returns {@code count} consecutive ports that no recent call has returned. */
+  public static synchronized List<Integer> take(int count) {
+    for (int tried = 0; tried < SIZE; tried += count) {
+      int first = next + count > SIZE ? 0 : next;
+      next = first + count;
+      List<Integer> ports = IntStream.range(FROM + first, FROM + next).boxed().toList();
+      if (ports.stream().allMatch(FreePorts::isFree)) {
+        return ports;
+      }
+    }
+    throw new HarnessException("no free ports between " + FROM + " and " + (FROM + SIZE));
+  }
+
+  /** @throws HarnessException with the advice if one of the ports is in use */
+  public static void require(List<Integer> ports, String advice) {
+    List<String> inUse = ports.stream().filter(port -> !isFree(port)).map(String::valueOf).toList();
+    if (!inUse.isEmpty()) {
+      throw new HarnessException("ports in use: " + String.join(", ", inUse) + "; " + advice);
+    }
+  }
+
+  /** Returns whether the port is free on the loopback interface. */
+  public static boolean isFree(int port) {
+    InetAddress loopback = new InetSocketAddress(HOST, port).getAddress();
+    try (ServerSocket socket = new ServerSocket(port, 1, loopback)) {
+      return socket.isBound();
+    } catch (java.net.BindException e) {
+      return false;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+package io.balsa.kv.testkit.process;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Detects whether starting programs make progress: they log new messages or use CPU time. Not thread-safe. */
+final class StartupProgress {
+  /** The CPU time that counts as progress. A stuck program takes several minutes to use this much. */
+  private static final Duration CPU_STEP = Duration.ofSeconds(5);
+
+  private final List<Startup> programs;
+  private final long startedAt = System.nanoTime();
+  private final Set<String> messages = new HashSet<>();
+  private Duration cpuTime = Duration.ZERO;
+  private long progressAt = startedAt;
+
+  StartupProgress(List<Startup> programs) {
+    this.programs = programs;
+  }
+
+  Duration totalTime() {
+    return Duration.ofNanos(System.nanoTime() - startedAt);
+  }
+
+  Duration timeWithoutProgress() {
+    boolean hasNewMessage = false;
+    for (Startup program : programs) {
+      for (String line : LogTail.of(program.log())) {
+        hasNewMessage |=
+            messages.add(program.name() + LogTail.message(line).replaceAll("[0-9]+", "#"));
+      }
+    }
+    Duration used =
+        programs.stream()
+            .map(each -> each.process().cpuTime())
+            .reduce(Duration.ZERO, Duration::plus);
+    if (hasNewMessage || used.minus(cpuTime).compareTo(CPU_STEP) >= 0) {
+      cpuTime = used;
+      progressAt = System.nanoTime();
+    }
+    return Duration.ofNanos(System.nanoTime() - progressAt);
+  }
+
+  /** Returns a line such as {@code waiting for n1, n2 (20 s): n1: waiting for n3 before the first election}. */
+  String describe(Collection<Startup> starting) {
+    Startup first = starting.iterator().next();
+    return String.format(
+        "waiting for %s (%d s): %s: %s",
+        starting.stream().map(Startup::name).collect(Collectors.joining(", ")),
+        totalTime().toSeconds(),
+        first.name(),
+        LogTail.latestMessage(first.log()));
+  }
+}

@@ -1,0 +1,106 @@
+package io.balsa.kv.testkit.process;
+
+import io.balsa.kv.state.store.FileTree;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.stream.Stream;
+
+/** Operations on files and directory trees, which throw {@link UncheckedIOException}. Stateless. */
+public final class Trees {
+  private Trees() {}
+
+  /** An operation on files. */
+  @FunctionalInterface
+  public interface Operation<T> {
+    T run() throws IOException;
+  }
+
+  /** Returns the result of the operation, for callers that can't handle its failure. */
+  public static <T> T unchecked(Operation<T> operation) {
+    try {
+      return operation.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Returns the repository's root, from {@code balsa.home} or by walking up from the working directory. */
+  public static Path repository() {
+    Path start = Path.of(System.getProperty("balsa.home", "")).toAbsolutePath();
+    for (Path dir = start; dir != null; dir = dir.getParent()) {
+      if (Files.exists(dir.resolve("kvstore/pom.xml"))) {
+        return dir;
+      }
+    }
+    throw new HarnessException(start + " isn't in a Balsa repository");
+  }
+
+  public static Path temporary(String prefix) {
+    return unchecked(() -> Files.createTempDirectory(prefix));
+  }
+
+  /** Creates the directory and missing parents. */
+  public static Path create(Path dir) {
+    return unchecked(() -> Files.createDirectories(dir));
+  }
+
+  /** Atomically creates or replaces a file that only its owner can read. Creates missing directories. */
+  public static Path replace(Path file, String content) {
+    Path dir = create(file.resolveSibling("").toAbsolutePath());
+    Path draft = unchecked(() -> Files.writeString(Files.createTempFile(dir, "", ".new"), content));
+    return unchecked(() -> Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE));
+  }
+
+  /**
+   * Locks a file until the returned channel is closed. Creates the file and its directory if necessary.
+   *
+   * @throws HarnessException with the refusal if another process holds the lock
+   */
+  public static FileChannel lock(Path dir, String name, String refusal) {
+    try {
+      FileChannel channel =
+          FileChannel.open(
+              create(dir).resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      if (channel.tryLock() == null) {
+        channel.close();
+        throw new HarnessException(refusal);
+      }
+      return channel;
+    } catch (IOException e) {
+      throw new HarnessException("can't use " + dir + ": " + e, e);
+    }
+  }
+
+  /** Returns the total size of all files in the directory. */
+  public static long bytes(Path dir) {
+    try (Stream<Path> paths = Files.walk(dir)) {
+      return paths.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Deletes the directory and its content, if it exists. */
+  public static void delete(Path dir) {
+    try {
+      FileTree.delete(dir);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Deletes the directory's content but not the directory, which may be a mount point. */
+  public static void deleteContents(Path dir) {
+    try (Stream<Path> children = Files.list(dir)) {
+      children.toList().forEach(Trees::delete);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package io.balsa.kv.server;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.balsa.kv.daemon.BalsaMain;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** The settings of the clusters in these tests. Members are called m0, m1 … */
+public final class TestClusters {
+  private static final List<String> FLAGS =
+      List.of(
+          // Many tests stop a member soon after the start, when all must be voters.
+          "--balsa-bootstrap-quorum=all",
+          // Otherwise, each membership change waits until all have been connected for five seconds.
+          "--strict-reconfig-check=false");
+
+  private TestClusters() {}
+
+  /** Returns a cluster in this JVM without running members. */
+  public static Cluster stopped(Path dir, int size, String... flags) {
+    Cluster.Builder builder = Cluster.inProcess().patience(Duration.ofSeconds(30));
+    Cluster cluster = layOut(builder, dir, size).flags(FLAGS).flags(List.of(flags)).build();
+    // With TLS, all members except the first one also listen without TLS, on the same port.
+    for (ClusterMember member : cluster.members().subList(1, size)) {
+      if (member.clientUrl().startsWith("https:")) {
+        member.addFlags(
+            List.of("--listen-client-urls=" + member.clientUrl() + ",http://" + member.endpoint()));
+      }
+    }
+    return cluster;
+  }
+
+  /** Starts all members in this JVM and waits until they are ready. */
+  public static Cluster start(Path dir, int size, String... flags) {
+    Cluster cluster = stopped(dir, size, flags);
+    cluster.startAll();
+    return cluster;
+  }
+
+  /** Starts only the first member, without waiting until it is ready. */
+  static Cluster startFirstOf(Path dir, int size, String... flags) {
+    Cluster cluster = stopped(dir, size, flags);
+    cluster.member(0).launch();
+    return cluster;
+  }
+
+  /** Starts processes of the etcd on the PATH. */
+  static Cluster etcd(Path dir, int size, List<String> flags) {
+    return processes(List.of("etcd"), dir, size, flags);
+  }
+
+  /** Starts one process of etcd. Skips the test if none is installed, or if it is older than 3.7. */
+  public static Cluster recentEtcd(Path dir) {
+    assumeTrue(
+        isOnPath("etcd")
+            && Programs.run(Path.of("etcd"), List.of("--version"))
+                    .replaceFirst(".*: ", "")
+                    .compareTo("3.7")
+                >= 0,
+        "skipped: etcd 3.7 isn't on the PATH");
+    return etcd(dir, 1, List.of());
+  }
+
+  /** Starts one process of Balsa from the class path of the tests. */
+  public static Cluster balsaProcess(Path dir) {
+    List<String> java =
+        List.of(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-Dbalsa.log.level=info",
+            "-cp",
+            System.getProperty("java.class.path"),
+            BalsaMain.class.getName());
+    Cluster cluster = processes(java, dir, 1, List.of());
+    // A member is healthy a moment before it has published its URLs.
+    cluster.await(() -> cluster.logs().contains("ready to serve client requests"));
+    return cluster;
+  }
+
+  /** Starts processes that inherit no settings from the environment. */
+  private static Cluster processes(List<String> program, Path dir, int size, List<String> flags) {
+    List<String> command = new ArrayList<>(List.of("env"));
+    System.getenv().keySet().stream()
+        .filter(name -> name.matches("ETCD.*|.*JAVA_(TOOL_)?OPTIONS"))
+        .forEach(name -> command.addAll(List.of("-u", name)));
+    command.addAll(program);
+    return layOut(Cluster.of(new ServerProgram(command, Map.of())), dir, size).flags(flags).start();
+  }
+
+  private static Cluster.Builder layOut(Cluster.Builder builder, Path dir, int size) {
+    return builder.dir(dir).size(size).names(number -> "m" + number);
+  }
+
+  public static boolean isOnPath(String program) {
+    return Programs.onPath(program).isPresent();
+  }
+
+  /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */
+  static void cutPower(Cluster cluster) throws IOException {
+    for (ClusterMember member : cluster.allMembers()) {
+      copy(member.dataDir(), member.dir().resolve("crashed"));
+    }
+    cluster.stopAll();
+    for (ClusterMember member : cluster.allMembers()) {
+      Trees.delete(member.dataDir());
+      Files.move(member.dir().resolve("crashed"), member.dataDir());
+    }
+  }
+
+  /** Copies a directory, without the files that disappear meanwhile. */
+  static void copy(Path from, Path to) throws IOException {
+    try {
+      Files.copy(from, to);
+    } catch (NoSuchFileException renamed) {
+      return;
+    }
+    for (String name : Objects.requireNonNullElse(from.toFile().list(), new String[0])) {
+      copy(from.resolve(name), to.resolve(name));
+    }
+  }
+}
