@@ -1,7 +1,8 @@
 package io.balsa.examples.cluster;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.proto.MemberAddRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.FreePorts;
@@ -51,8 +52,11 @@ final class AddCommand implements Callable<Integer> {
       ClusterMember newMember = cluster.newMember(freeName(file.names()), port + Cluster.PORT_STEP);
       newMember.addFlags(List.of(ClusterMember.JOIN));
       requireFreePortsAndNoData(newMember);
-      EtcdClient client = Membership.connect(cluster, newMember);
-      Member added = Membership.change(out, () -> client.addMember(newMember.peerUrl(), learner));
+      StoreClient client = Membership.connect(cluster, newMember);
+      var request =
+          MemberAddRequest.newBuilder().addPeerURLs(newMember.peerUrl()).setIsLearner(learner);
+      Member added =
+          Membership.change(out, () -> client.cluster().memberAdd(request.build())).getMember();
       file.save();
       out.printf("added %s with ID %x%n", newMember.name(), added.getID());
       file.start(List.of(newMember));

@@ -1,7 +1,7 @@
 package io.balsa.examples.cluster;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.Member;
-import io.balsa.kv.testkit.client.EtcdClient;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Await;
@@ -27,7 +27,7 @@ final class Membership {
   private Membership() {}
 
   /** Waits for a healthy member and connects to it. Chooses {@code avoided} only if no other member is healthy. */
-  static EtcdClient connect(Cluster cluster, ClusterMember avoided) {
+  static StoreClient connect(Cluster cluster, ClusterMember avoided) {
     var unused =
         Await.holds(TIMEOUT, () -> cluster.members().stream().anyMatch(ClusterMember::isHealthy));
     return cluster.members().stream()
@@ -62,7 +62,7 @@ final class Membership {
   }
 
   /** Returns the member's entry in the cluster's member list. */
-  static Member find(EtcdClient client, ClusterMember member) {
+  static Member find(StoreClient client, ClusterMember member) {
     return client.members().stream()
         .filter(known -> known.getPeerURLsList().contains(member.peerUrl()))
         .findFirst()

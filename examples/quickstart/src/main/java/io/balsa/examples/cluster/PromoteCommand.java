@@ -1,6 +1,7 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import picocli.CommandLine.Command;
 
@@ -13,8 +14,9 @@ final class PromoteCommand extends MemberCommand {
 
   @Override
   String act(StateFile file, ClusterMember member) {
-    EtcdClient client = Membership.connect(file.cluster(), member);
-    Membership.print(client.promoteMember(Membership.find(client, member).getID()), out());
+    StoreClient client = Membership.connect(file.cluster(), member);
+    var request = MemberPromoteRequest.newBuilder().setID(Membership.find(client, member).getID());
+    Membership.print(client.cluster().memberPromote(request.build()).getMembersList(), out());
     return "is a voter now";
   }
 }

@@ -1,10 +1,9 @@
 package io.balsa.examples.cluster;
 
-import io.balsa.kv.proto.Member;
-import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Trees;
-import java.util.List;
 import picocli.CommandLine.Command;
 
 /** {@code cluster remove NAME}. */
@@ -19,14 +18,14 @@ final class RemoveCommand extends MemberCommand {
 
   @Override
   String act(StateFile file, ClusterMember member) {
-    EtcdClient client = Membership.connect(file.cluster(), member);
-    Member known = Membership.find(client, member);
-    List<Member> remaining = Membership.change(out(), () -> client.removeMember(known.getID()));
+    StoreClient client = Membership.connect(file.cluster(), member);
+    var request = MemberRemoveRequest.newBuilder().setID(Membership.find(client, member).getID());
+    var remaining = Membership.change(out(), () -> client.cluster().memberRemove(request.build()));
     member.awaitExit();
     Trees.delete(member.dir());
     file.cluster().exclude(member);
     file.save();
-    Membership.print(remaining, out());
+    Membership.print(remaining.getMembersList(), out());
     return "removed; its data is deleted";
   }
 }

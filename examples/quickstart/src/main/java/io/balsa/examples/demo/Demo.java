@@ -1,18 +1,20 @@
 package io.balsa.examples.demo;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.Compare;
-import io.balsa.kv.proto.Event;
-import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.proto.RequestOp;
-import io.balsa.kv.proto.TxnRequest;
-import io.balsa.kv.testkit.client.Contents;
-import io.balsa.kv.testkit.client.EtcdClient;
-import io.balsa.kv.testkit.client.WatchFeed;
+import io.balsa.kv.client.KeyValue;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.Txn;
+import io.balsa.kv.client.Watch;
+import io.balsa.kv.client.WatchEvent;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.Contents;
 import io.balsa.kv.testkit.cluster.WriteLoad;
 import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -20,8 +22,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -39,6 +43,7 @@ public final class Demo {
 
   private final Cluster cluster;
   private final Narrator narrator;
+  private final Queue<WatchEvent> events = new ConcurrentLinkedQueue<>();
 
   /** All acknowledged writes. At the end, every member must have this data. */
   private final Map<String, String> acknowledged = new TreeMap<>();
@@ -61,82 +66,78 @@ public final class Demo {
 
   private void putAndGet() {
     put(client(0), "fruit/apple", "green");
-    long revision = get(client(0), "fruit/apple").orElseThrow().getModRevision();
+    long revision = get(client(0), "fruit/apple").orElseThrow().modRevision();
     narrator.step(
         "put", "fruit/apple = green through %s, revision %d", cluster.member(0).name(), revision);
     KeyValue apple = get(client(1), "fruit/apple").orElseThrow();
-    expect("fruit/apple", "green", text(apple.getValue()));
-    narrator.step(
-        "get", "fruit/apple = %s through %s", text(apple.getValue()), cluster.member(1).name());
+    expect("fruit/apple", "green", apple.text());
+    narrator.step("get", "fruit/apple = %s through %s", apple.text(), cluster.member(1).name());
   }
 
   private void prefix() {
     put(client(1), "fruit/cherry", "red");
     put(client(2), "fruit/banana", "yellow");
-    List<KeyValue> fruit = retried(() -> client(2).prefix("fruit/"));
+    List<KeyValue> fruit = retried(() -> Await.done(client(2).getPrefix("fruit/")));
     String listed =
         fruit.stream()
-            .map(kv -> text(kv.getKey()).substring("fruit/".length()) + "=" + text(kv.getValue()))
+            .map(kv -> kv.key().substring("fruit/".length()) + "=" + kv.text())
             .collect(Collectors.joining(" "));
     expect("the fruit", "apple=green banana=yellow cherry=red", listed);
     narrator.step("range", "fruit/: %s", listed);
   }
 
   private void compareAndPut() {
-    TxnRequest ripen =
-        TxnRequest.newBuilder()
-            .addCompare(
-                Compare.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("fruit/apple"))
-                    .setTarget(Compare.CompareTarget.VALUE)
-                    .setResult(Compare.CompareResult.EQUAL)
-                    .setValue(ByteString.copyFromUtf8("green")))
-            .addSuccess(
-                RequestOp.newBuilder().setRequestPut(EtcdClient.putRequest("fruit/apple", "red")))
-            .build();
-    expect("the first txn's success", true, client(0).txn(ripen).getSucceeded());
+    expect("the first txn's success", true, ripen(client(0)));
     acknowledged.put("fruit/apple", "red");
     narrator.step("txn", "if fruit/apple = green then put red: succeeded");
-    expect("the second txn's success", false, client(1).txn(ripen).getSucceeded());
+    expect("the second txn's success", false, ripen(client(1)));
     narrator.step("txn", "the same transaction again: not applied, because the value is now red");
   }
 
+  private static boolean ripen(StoreClient client) {
+    Txn txn = client.txn().ifValue("fruit/apple", "green").thenPut("fruit/apple", "red");
+    return Await.done(txn.commit()).succeeded();
+  }
+
   private void watch() {
-    try (WatchFeed feed = client(2).watchPrefix("fruit/")) {
+    try (Watch watch = Await.done(client(2).watchPrefix("fruit/", 0, events::add))) {
       narrator.step(
           "watch",
           "fruit/ through %s, while the other members receive writes",
           cluster.member(2).name());
       put(client(0), "fruit/apple", "brown");
       put(client(1), "fruit/date", "black");
-      expectEvent(feed.next(CALL_TIMEOUT), "PUT fruit/apple brown, was red");
-      expectEvent(feed.next(CALL_TIMEOUT), "PUT fruit/date black");
+      expectEvent("PUT fruit/apple brown, was red");
+      expectEvent("PUT fruit/date black");
     }
   }
 
   private void lease() {
-    try (WatchFeed feed = client(0).watchPrefix("session/")) {
-      retried(
-          () -> {
-            long lease = client(1).grantLease(LEASE_TTL);
-            return client(1)
-                .put(EtcdClient.putRequest("session/alice", "online").setLease(lease).build());
-          });
-      expect("the event", "PUT session/alice online", print(feed.next(CALL_TIMEOUT)));
+    try (Watch watch = Await.done(client(0).watchPrefix("session/", 0, events::add))) {
+      retried(() -> putWithoutRenewal(client(1), "session/alice", "online"));
+      expect("the event", "PUT session/alice online", nextEvent());
       narrator.step(
           "lease",
           "session/alice expires in %d s unless its lease is renewed",
           LEASE_TTL.toSeconds());
-      expectEvent(feed.next(DEADLINE), "DELETE session/alice, was online");
+      expectEvent("DELETE session/alice, was online");
     }
     expect("whether session/alice is deleted", true, get(client(2), "session/alice").isEmpty());
+  }
+
+  /** Uses the stubs, because {@link StoreClient#grantLease} would renew the lease. */
+  private static PutResponse putWithoutRenewal(StoreClient client, String key, String value) {
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(LEASE_TTL.toSeconds()).build();
+    var put = PutRequest.newBuilder().setLease(client.leases().leaseGrant(grant).getID());
+    put.setKey(ByteString.copyFromUtf8(key)).setValue(ByteString.copyFromUtf8(value));
+    return client.kv().put(put.build());
   }
 
   /** Kills the leader and measures the time to the first acknowledged write. Returns the killed member. */
   private ClusterMember killLeader() {
     ClusterMember leader = narrateLeader();
     long pid = leader.process().pid();
-    List<EtcdClient> others =
+    List<StoreClient> others =
         cluster.members().stream()
             .filter(member -> member != leader)
             .map(ClusterMember::client)
@@ -156,13 +157,13 @@ public final class Demo {
   }
 
   /** Writes to the members in turn, and returns the {@link System#nanoTime} of the first acknowledgement. */
-  private long firstWriteAfter(long nanoTime, List<EtcdClient> members) {
+  private long firstWriteAfter(long nanoTime, List<StoreClient> members) {
     Map<String, String> written = new ConcurrentHashMap<>();
     WriteLoad.Write probe =
         (writer, number) -> {
           String key = String.format("failover/%05d", number);
           String value = "written during failover";
-          members.get(number % members.size()).put(key, value);
+          Await.done(members.get(number % members.size()).put(key, value));
           written.put(key, value);
         };
     try (WriteLoad load = WriteLoad.openLoop(PROBES_MAX, PROBE_PERIOD, probe)) {
@@ -177,9 +178,8 @@ public final class Demo {
     member.start();
     narrator.step("restart", "%s is healthy again", member.name());
 
-    Contents everything = cluster.awaitLeader().client().contents(false);
-    member.awaitRevision(everything.revision());
-    Contents own = member.client().contents(true, everything.revision());
+    Contents everything = Contents.latest(cluster.awaitLeader());
+    Contents own = Contents.own(member, everything.revision());
     expect(member.name() + "'s keys", everything.kvs(), own.kvs());
     Map<String, String> values =
         own.kvs().stream()
@@ -194,10 +194,9 @@ public final class Demo {
   }
 
   private void compareMembers() {
-    Contents reference = client(0).contents(false);
+    Contents reference = Contents.latest(cluster.member(0));
     for (ClusterMember member : cluster.members()) {
-      member.awaitRevision(reference.revision());
-      Contents own = member.client().contents(true, reference.revision());
+      Contents own = Contents.own(member, reference.revision());
       expect("the data of " + member.name(), reference, own);
     }
     narrator.step("check", "all members have identical data");
@@ -210,13 +209,13 @@ public final class Demo {
     return leader;
   }
 
-  private void put(EtcdClient client, String key, String value) {
-    retried(() -> client.put(key, value));
+  private void put(StoreClient client, String key, String value) {
+    retried(() -> Await.done(client.put(key, value)));
     acknowledged.put(key, value);
   }
 
-  private Optional<KeyValue> get(EtcdClient client, String key) {
-    return retried(() -> client.get(key));
+  private Optional<KeyValue> get(StoreClient client, String key) {
+    return retried(() -> Await.done(client.get(key)));
   }
 
   /** Repeats an idempotent call while there is no leader, which may happen on a very busy machine. */
@@ -236,20 +235,21 @@ public final class Demo {
     }
   }
 
-  private EtcdClient client(int index) {
+  private StoreClient client(int index) {
     return cluster.member(index).client();
   }
 
-  private void expectEvent(Event event, String expected) {
-    expect("the event", expected, print(event));
+  private void expectEvent(String expected) {
+    expect("the event", expected, nextEvent());
     narrator.step("event", "%s", expected);
   }
 
-  private static String print(Event event) {
-    KeyValue kv = event.getKv();
-    String value = kv.getValue().isEmpty() ? "" : " " + text(kv.getValue());
-    String previous = event.hasPrevKv() ? ", was " + text(event.getPrevKv().getValue()) : "";
-    return event.getType() + " " + text(kv.getKey()) + value + previous;
+  private String nextEvent() {
+    WatchEvent event =
+        Await.present("an event arrives", DEADLINE, () -> Optional.ofNullable(events.poll()));
+    String value = event.current().map(kv -> " " + kv.text()).orElse("");
+    String previous = event.previous().map(kv -> ", was " + kv.text()).orElse("");
+    return (event.isDelete() ? "DELETE " : "PUT ") + event.key() + value + previous;
   }
 
   private static String text(ByteString bytes) {

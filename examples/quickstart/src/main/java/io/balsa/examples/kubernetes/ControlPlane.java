@@ -24,7 +24,6 @@ import java.util.stream.IntStream;
  */
 final class ControlPlane implements AutoCloseable {
   private final ControlPlaneSpec spec;
-  private final KubernetesPrograms programs;
   private final CommandLines commands;
   private final ControlPlaneKeys keys;
   private final Cluster store;
@@ -39,7 +38,6 @@ final class ControlPlane implements AutoCloseable {
 
   private ControlPlane(ControlPlaneSpec spec, KubernetesPrograms programs, ServerProgram home) {
     this.spec = spec;
-    this.programs = programs;
     this.keys = ControlPlaneKeys.create(spec);
     this.commands = new CommandLines(spec, programs, keys);
     this.store = spec.store(home, keys);

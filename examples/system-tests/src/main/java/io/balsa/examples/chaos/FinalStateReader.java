@@ -4,6 +4,7 @@ import io.balsa.examples.chaos.checker.FinalState;
 import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.model.Version;
+import io.balsa.kv.client.KeySpan;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
@@ -16,7 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Reads each member's data after the last write. Stateless. */
 public final class FinalStateReader {
@@ -29,47 +31,20 @@ public final class FinalStateReader {
    * expiry of a lease would change the revision again.
    */
   public static long revision(List<MemberCalls> members) {
-    var unused =
-        Await.holds(
-            TIMEOUT,
-            () ->
-                members.stream()
-                    .flatMap(member -> all(member, 0, false).stream())
-                    .findFirst()
-                    .filter(all -> all.getKvsList().stream().allMatch(kv -> kv.getLease() == 0))
-                    .isPresent());
-    long[] revision = new long[1];
-    Await.until(
-        "a linearizable read succeeds",
-        TIMEOUT,
-        () -> members.stream().anyMatch(member -> read(member, revision)));
-    return revision[0];
-  }
-
-  private static boolean read(MemberCalls member, long[] revision) {
-    try {
-      member.reconnect();
-      RangeRequest any = RangeRequest.newBuilder().setKey(KvWire.bytes("k")).build();
-      revision[0] = member.kv().range(any).getHeader().getRevision();
-      return true;
-    } catch (StatusRuntimeException e) {
-      return false;
-    }
+    Supplier<Optional<RangeResponse>> latest =
+        () -> members.stream().flatMap(member -> all(member, 0, false).stream()).findFirst();
+    Predicate<RangeResponse> hasNoLease =
+        all -> all.getKvsList().stream().allMatch(kv -> kv.getLease() == 0);
+    var unused = Await.holds(TIMEOUT, () -> latest.get().filter(hasNoLease).isPresent());
+    return Await.present("a linearizable read succeeds", TIMEOUT, latest).getHeader().getRevision();
   }
 
   /** @throws HarnessException if a member doesn't reach the revision in time */
   public static List<FinalState> states(List<MemberCalls> members, long revision) {
     List<FinalState> states = new ArrayList<>();
     for (MemberCalls member : members) {
-      AtomicReference<RangeResponse> response = new AtomicReference<>();
-      Await.until(
-          member.member().name() + " has revision " + revision,
-          TIMEOUT,
-          () -> {
-            all(member, revision, true).ifPresent(response::set);
-            return response.get() != null;
-          });
-      RangeResponse all = java.util.Objects.requireNonNull(response.get());
+      String goal = member.member().name() + " has revision " + revision;
+      RangeResponse all = Await.present(goal, TIMEOUT, () -> all(member, revision, true));
       long hash =
           Integer.toUnsignedLong(
               member
@@ -89,12 +64,7 @@ public final class FinalStateReader {
       MemberCalls member, long revision, boolean serializable) {
     try {
       member.reconnect();
-      RangeRequest everything =
-          RangeRequest.newBuilder()
-              .setKey(KvWire.bytes("\0"))
-              .setRangeEnd(KvWire.bytes("\0"))
-              .setSerializable(serializable)
-              .build();
+      RangeRequest everything = KeySpan.ALL.range().setSerializable(serializable).build();
       RangeResponse all = member.kv().range(everything);
       return Optional.of(all).filter(response -> response.getHeader().getRevision() >= revision);
     } catch (StatusRuntimeException e) {

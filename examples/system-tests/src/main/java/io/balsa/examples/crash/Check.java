@@ -2,9 +2,9 @@ package io.balsa.examples.crash;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.testkit.client.Contents;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.Contents;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,11 +27,10 @@ final class Check {
 
   /** Reads all data from every member. Fails if keys are missing, wrong or unexpected. No write may be in flight. */
   static Passed run(Cluster cluster, WriteLedger ledger) {
-    Contents reference = cluster.awaitLeader().client().contents(false);
+    Contents reference = Contents.latest(cluster.awaitLeader());
     List<String> violations = violations(reference, ledger);
     for (ClusterMember member : cluster.members()) {
-      member.awaitRevision(reference.revision());
-      Contents own = member.client().contents(true, reference.revision());
+      Contents own = Contents.own(member, reference.revision());
       if (!own.equals(reference)) {
         violations.add(member.name() + " differs: " + firstDifference(reference, own));
       }

@@ -1,9 +1,10 @@
 package io.balsa.examples.crash;
 
-import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.WriteLoad;
+import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
 import io.grpc.StatusRuntimeException;
 import java.io.PrintWriter;
@@ -85,11 +86,11 @@ final class RoundRunner {
     String key = String.format("r%03d/%08d", round, number);
     String value = "value of " + key;
     int size = cluster.members().size();
-    EtcdClient member = cluster.member(number % size).client();
-    EtcdClient next = cluster.member((number + 1) % size).client();
+    StoreClient member = cluster.member(number % size).client();
+    StoreClient next = cluster.member((number + 1) % size).client();
     ledger.begin(key, value);
-    ledger.acknowledge(key, value, member.put(key, value).getHeader().getRevision());
-    if (number % READ_EVERY == 0 && next.get(key).isEmpty()) {
+    ledger.acknowledge(key, value, Await.done(member.put(key, value)));
+    if (number % READ_EVERY == 0 && Await.done(next.get(key)).isEmpty()) {
       throw new HarnessException(
           key + " was acknowledged, but a subsequent linearizable read didn't return it");
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
-import io.balsa.kv.testkit.client.Contents;
+import io.balsa.kv.testkit.cluster.Contents;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -2,16 +2,10 @@ package io.balsa.examples.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.testkit.cluster.SocketOwner;
 import io.balsa.kv.testkit.command.Commands;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 

@@ -3,9 +3,10 @@ package io.balsa.examples.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.StatusResponse;
-import io.balsa.kv.testkit.client.EtcdClient;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
@@ -70,33 +71,41 @@ class LargeSnapshotProcessIT {
           .isEqualTo(before.getRaftTerm());
       Await.until(
           "the restarted member has all writes", TIMEOUT, () -> revision(restarted) >= last);
-      assertThat(restarted.client().hashKv(last)).isEqualTo(leader.client().hashKv(last));
+      assertThat(hash(restarted, last)).isEqualTo(hash(leader, last));
     }
   }
 
-  private static void fill(EtcdClient client) {
+  private static void fill(StoreClient client) {
     SplittableRandom random = new SplittableRandom(1);
     byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < VALUES; i++) {
       random.nextBytes(value);
-      client.put(
-          PutRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8("large/" + i))
-              .setValue(ByteString.copyFrom(value))
-              .build());
+      var unused =
+          client
+              .kv()
+              .put(
+                  PutRequest.newBuilder()
+                      .setKey(ByteString.copyFromUtf8("large/" + i))
+                      .setValue(ByteString.copyFrom(value))
+                      .build());
     }
   }
 
   /** Writes until told to stop. Returns the last revision. */
-  private static long writeUntil(AtomicBoolean end, EtcdClient client) {
+  private static long writeUntil(AtomicBoolean end, StoreClient client) {
     long revision = 0;
     for (int i = 0; !end.get(); i++) {
-      revision = client.put("small/" + i % 100, "value " + i).getHeader().getRevision();
+      revision = client.put("small/" + i % 100, "value " + i).join();
     }
     return revision;
   }
 
   private static long revision(ClusterMember member) {
     return member.status().map(status -> status.getHeader().getRevision()).orElse(-1L);
+  }
+
+  private static int hash(ClusterMember member, long revision) {
+    HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
+    return member.client().maintenance().hashKV(request).getHash();
   }
 }

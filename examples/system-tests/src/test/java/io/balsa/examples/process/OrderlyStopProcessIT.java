@@ -2,7 +2,7 @@ package io.balsa.examples.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.testkit.client.EtcdClient;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
@@ -15,18 +15,18 @@ class OrderlyStopProcessIT {
   void stoppedLeaderExitsWithZeroAndClusterContinues() {
     try (Cluster cluster = Cluster.of(ServerProgram.balsa()).start()) {
       ClusterMember leader = cluster.awaitLeader();
-      leader.client().put("before", "1");
+      leader.client().put("before", "1").join();
 
       leader.stop();
 
       assertThat(leader.exitCode()).as("%s", cluster.logs()).contains(0);
       ClusterMember other = cluster.awaitLeader();
-      other.client().put("after", "2");
+      other.client().put("after", "2").join();
       leader.start();
       leader.awaitRevision(1);
-      EtcdClient restarted = leader.client();
-      assertThat(restarted.get("before")).isPresent();
-      assertThat(restarted.get("after")).isPresent();
+      StoreClient restarted = leader.client();
+      assertThat(restarted.get("before").join()).isPresent();
+      assertThat(restarted.get("after").join()).isPresent();
     }
   }
 }

@@ -9,6 +9,7 @@ import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.WriteLoad;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -120,7 +121,8 @@ public final class FailoverCommand extends BenchCommand {
     int writers = cluster.members().size() * Outage.WRITERS_PER_MEMBER;
     WriteLoad.Write put =
         (writer, number) ->
-            cluster.member(Outage.member(writer)).client().put("writer-" + writer, VALUE);
+            Await.done(
+                cluster.member(Outage.member(writer)).client().put("writer-" + writer, VALUE));
     try (WriteLoad load = WriteLoad.closedLoop(writers, BACKOFF, put)) {
       ClusterMember leader = cluster.awaitLeader();
       cluster.runFor(BEFORE);

@@ -1,10 +1,10 @@
 package io.balsa.examples.chaos.probe;
 
-import io.balsa.kv.testkit.cluster.Cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.checker.Verdict;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** What a member may and may not answer to the probes. */
 final class OraclesTest {
   private static final Cluster CLUSTER = Cluster.inProcess().dir(Path.of("unused")).build();
-private static final ClusterMember N1 = CLUSTER.member(0);
+  private static final ClusterMember N1 = CLUSTER.member(0);
   private static final ClusterMember N2 = CLUSTER.member(1);
 
   private final Findings findings = new Findings("test");

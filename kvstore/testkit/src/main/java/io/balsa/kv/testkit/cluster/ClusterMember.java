@@ -1,10 +1,10 @@
 package io.balsa.kv.testkit.cluster;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
-import io.balsa.kv.testkit.client.EtcdClient;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.HarnessException;
@@ -16,7 +16,6 @@ import io.balsa.kv.testkit.process.Trees;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -58,7 +57,7 @@ public final class ClusterMember {
   private volatile Routing.Route route;
   private volatile @Nullable KvServer server;
   private volatile @Nullable ProcessRef process;
-  private @Nullable EtcdClient client; // guarded by this
+  private @Nullable StoreClient client; // guarded by this
 
   /** The same as {@link #process}, if this JVM has started it. Provides the exit code. */
   private volatile @Nullable Process child;
@@ -265,12 +264,12 @@ public final class ClusterMember {
     }
   }
 
-  /** Returns a plaintext client of this member that never retries. The cluster closes it. */
-  public synchronized EtcdClient client() {
+  /** Returns a client of this member that never retries. The cluster closes it. */
+  public synchronized StoreClient client() {
     if (client == null) {
-      client =
-          EtcdClient.connect(
-              new InetSocketAddress(FreePorts.HOST, clientPort), cluster.callTimeout());
+      var builder = StoreClient.builder(List.of(clientUrl())).withoutRetries();
+      cluster.tls().map(MutualTls::forGrpc).ifPresent(builder::tls);
+      client = builder.timeout(cluster.callTimeout()).build();
     }
     return client;
   }
