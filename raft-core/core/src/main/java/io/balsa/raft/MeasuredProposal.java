@@ -6,21 +6,25 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.spi.RaftMetrics;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.Optional;
 
 /** A proposal that reports its outcome and its latency to the application's metrics. */
 final class MeasuredProposal<R> extends PendingProposal<R> {
   private final GroupMetrics metrics;
-  private final long startNanos = System.nanoTime();
+  private final RaftRuntime runtime;
+  private final long startNanos;
 
   MeasuredProposal(GroupDriver<?> group) {
     super(group);
     this.metrics = group.metrics();
+    this.runtime = group.runtime();
+    this.startNanos = runtime.nanoTime();
   }
 
   @Override
   public void onCommitted(EntryId id, R result) {
-    long nanos = System.nanoTime() - startNanos;
+    long nanos = runtime.nanoTime() - startNanos;
     metrics.report(to -> to.onCommitted(nanos));
     super.onCommitted(id, result);
   }

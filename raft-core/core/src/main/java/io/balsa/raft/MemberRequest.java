@@ -10,7 +10,6 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -29,16 +28,17 @@ final class MemberRequest extends PendingProposal<Membership> {
           RejectReason.CHANGE_IN_PROGRESS,
           RejectReason.MEMBERSHIP_MISMATCH);
 
-  private static final long PAUSE_MILLIS = 50;
+  private static final Duration PAUSE = Duration.ofMillis(50);
 
   private final GroupDriver<?> group;
   private final Supplier<MembershipChange> change;
-  private final long startNanos = System.nanoTime();
+  private final long deadline;
 
   private MemberRequest(GroupDriver<?> group, Supplier<MembershipChange> change) {
     super(group);
     this.group = group;
     this.change = change;
+    this.deadline = group.runtime().nanoTime() + WAIT_MAX.toNanos();
   }
 
   /** @param change returns the change of the membership that this node knows */
@@ -54,11 +54,12 @@ final class MemberRequest extends PendingProposal<Membership> {
 
   @Override
   public void onRejected(RejectReason reason, Optional<NodeId> leader) {
-    if (TEMPORARY.contains(reason) && System.nanoTime() - startNanos < WAIT_MAX.toNanos()) {
+    if (TEMPORARY.contains(reason) && group.runtime().nanoTime() < deadline) {
+      CompletableFuture<Void> pause = new CompletableFuture<>();
+      group.runtime().lane("balsa-member").schedule(PAUSE, () -> pause.complete(null));
+      // The timer may end with the node, which then fails the repeated request.
       var unused =
-          new CompletableFuture<Void>()
-              .completeOnTimeout(null, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-              .thenRun(this::sendAgain);
+          CompletableFuture.anyOf(pause, group.stopped()).whenComplete((done, e) -> sendAgain());
     } else {
       super.onRejected(reason, leader);
     }

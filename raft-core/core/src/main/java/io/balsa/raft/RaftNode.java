@@ -360,7 +360,7 @@ public final class RaftNode<R> implements AutoCloseable {
   public void bindToProcess() {
     onFailure(failure -> System.exit(1));
     onRemoved(() -> System.exit(0));
-    GroupDriver.onExit(this::close);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "balsa-exit"));
   }
 
   /**
@@ -393,7 +393,7 @@ public final class RaftNode<R> implements AutoCloseable {
     }
     driver.runClosingTasks();
     driver.expectRemoval();
-    Outcome<Membership> removal = removeMember(self).join();
+    Outcome<Membership> removal = driver.runtime().join(removeMember(self));
     if (!(removal instanceof Outcome.Committed)
         && status().participation() != Participation.REMOVED) {
       throw new IllegalStateException(
@@ -406,7 +406,7 @@ public final class RaftNode<R> implements AutoCloseable {
   private void requireMajority() {
     try {
       var unused = awaitLeader(driver.electionTimeout().multipliedBy(ELECTIONS));
-      long unusedIndex = readBarrier().join();
+      driver.runtime().join(readBarrier());
     } catch (CompletionException | IllegalStateException e) {
       if (e.getCause() instanceof NodeStoppedException) {
         throw e;

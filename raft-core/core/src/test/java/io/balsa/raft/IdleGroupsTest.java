@@ -52,6 +52,9 @@ final class IdleGroupsTest {
   /** Enough to distinguish batches from single messages. */
   private static final int SOME = 300;
 
+  /** The timer thread, two workers and the transport. */
+  private static final int IDLE_THREADS_MAX = 4;
+
   private static final int TICKS = 20;
   private static final long GROUP_HEAP_BYTES_MAX = 10 * 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -74,12 +77,11 @@ final class IdleGroupsTest {
     startHosts(Duration.ofMillis(300));
     openGroups(FEW);
     awaitQuiescence();
-    List<String> threads = threads();
     long heap = usedHeap();
 
     openGroups(MANY);
     awaitQuiescence();
-    assertThat(threads()).isEqualTo(threads);
+    await(() -> threads().size() <= IDLE_THREADS_MAX * IDS.size(), "the end of idle threads");
     assertHeapPerGroup("a new group", heap);
     await(this::onlyHostHeartbeatsOccur, "hosts that send only host heartbeats");
 

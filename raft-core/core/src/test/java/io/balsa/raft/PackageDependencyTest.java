@@ -52,7 +52,7 @@ final class PackageDependencyTest {
               "spi", List.of("message", "model"),
               "protocol", List.of("message", "model", "invariant"),
               "driver", List.of("protocol", "spi", "message", "model", "failpoint", "invariant"),
-              "memory", List.of("spi", "message", "model", "invariant"),
+              "memory", List.of("runtime", "spi", "message", "model", "invariant"),
               "file", List.of("spi", "message", "model", "failpoint", "invariant"),
               "failpoint", List.of(),
               "invariant", List.of(),
@@ -77,6 +77,7 @@ final class PackageDependencyTest {
   private static ArchRule dependencyRule(String from, List<String> to) {
     String[] forbidden =
         Stream.of(
+                "runtime",
                 "session",
                 "driver",
                 "memory",
@@ -190,21 +191,41 @@ final class PackageDependencyTest {
   }
 
   @Test
-  void onlyDriverMemoryAndFilePackagesCreateThreads() {
+  void onlyRuntimeAndFilePackagesCreateThreads() {
     noClasses()
         .that()
-        .resideOutsideOfPackages(
-            ROOT + ".driver..",
-            ROOT + ".memory..",
-            ROOT + ".file..",
-            ROOT + ".runtime..",
-            ROOT + ".spi..")
+        .resideOutsideOfPackages(ROOT + ".runtime..", ROOT + ".file..")
         .should()
-        .callConstructorWhere(target(owner(assignableTo(Thread.class))))
+        .callConstructorWhere(
+            target(owner(assignableTo(Thread.class)))
+                .and(
+                    DescribedPredicate.describe(
+                        "other than a shutdown hook",
+                        call -> !call.getOrigin().getName().equals("bindToProcess"))))
         .orShould()
-        .dependOnClassesThat(assignableTo(java.util.concurrent.Executor.class))
+        .dependOnClassesThat(assignableTo(java.util.concurrent.ExecutorService.class))
         .orShould()
         .dependOnClassesThat(assignableTo(java.util.concurrent.Executors.class))
+        .check(CLASSES);
+  }
+
+  @Test
+  void driverTakesTimeRandomnessAndWaitsFromItsRuntime() {
+    String methods =
+        "nanoTime|currentTimeMillis|now|maxMemory|random|shuffle|sleep|wait|park.*"
+            + "|orTimeout|completeOnTimeout|delayedExecutor";
+    noClasses()
+        .that()
+        .resideInAnyPackage(ROOT, ROOT + ".driver..")
+        .should()
+        .accessTargetWhere(
+            DescribedPredicate.describe(
+                "the JDK's " + methods,
+                access ->
+                    access.getName().matches(methods)
+                        && access.getTargetOwner().getName().startsWith("java.")))
+        .orShould()
+        .dependOnClassesThat(assignableTo(Random.class).or(assignableTo(Clock.class)))
         .check(CLASSES);
   }
 

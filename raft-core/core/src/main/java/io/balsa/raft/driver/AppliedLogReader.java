@@ -6,12 +6,11 @@ import io.balsa.raft.model.LogCompactedException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +33,7 @@ final class AppliedLogReader {
   private final LongSupplier firstIndex;
   private final Set<EntryId> skipped;
   private final GroupExecutors readers;
-  private final Executor callbacks;
+  private final Pool callbacks;
 
   /** The reads that wait for new entries. */
   private List<Read> waiting = new ArrayList<>();
@@ -53,7 +52,7 @@ final class AppliedLogReader {
     this.firstIndex = firstIndex;
     this.skipped = context.skipped();
     this.readers = context.executors();
-    this.callbacks = context.host().executors().listeners();
+    this.callbacks = context.host().listeners();
   }
 
   /**
@@ -134,9 +133,7 @@ final class AppliedLogReader {
   }
 
   private void complete(Runnable completion) {
-    try {
-      callbacks.execute(completion);
-    } catch (RejectedExecutionException e) {
+    if (!callbacks.tryExecute(completion)) {
       completion.run(); // the host has stopped
     }
   }

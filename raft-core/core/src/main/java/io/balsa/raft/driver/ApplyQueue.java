@@ -1,8 +1,9 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.NodeStoppedException;
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -23,7 +24,7 @@ final class ApplyQueue {
   private final ApplyThreads threads;
 
   // ApplyThreads accesses the next two fields, under its lock.
-  final Queue<Task> tasks = new ArrayDeque<>(1);
+  final Deque<Task> tasks = new ArrayDeque<>(1);
 
   /** Whether this queue waits for a thread, or one of its tasks is running. */
   boolean isScheduled;
@@ -58,6 +59,16 @@ final class ApplyQueue {
         };
     threads.submit(this, new Task(run, false, result::completeExceptionally));
     return result;
+  }
+
+  /** Holds back all other tasks, and runs this one after the pause. Called only by a task, which must then return. */
+  void continueAfter(Duration pause, Runnable body) {
+    threads.pause(this, pause, new Task(body, true, reason -> {}));
+  }
+
+  /** Ends the current pause, if any. Thread-safe. */
+  void resume() {
+    threads.resume(this);
   }
 
   /** Runs a task of this queue on the current thread. */

@@ -2,19 +2,21 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.driver.ApplyQueue.Task;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads "balsa-apply", which run the {@link ApplyQueue}s of all groups on this host. Normally, there is one thread.
+ * The lanes "balsa-apply", which run the {@link ApplyQueue}s of all groups on this host. Normally, there is one worker.
  * Another one starts while a group blocks it (decision 28). Thread-safe.
  */
 final class ApplyThreads {
@@ -22,7 +24,7 @@ final class ApplyThreads {
    * The queues take turns, one task at a time. A queue is in `waiting` or belongs to one worker, so its tasks never
    * overlap, and the lock makes the effects of a task visible to the next one, on whichever thread it runs.
    *
-   * While a queue waits and no worker is idle, the watchdog checks regularly whether any task has begun since its last
+   * While a queue waits and no worker is idle, a timer checks regularly whether any task has begun since its last
    * check. If none has, all workers are blocked, and it starts another one. A worker without work ends if another
    * worker is already idle.
    */
@@ -31,7 +33,8 @@ final class ApplyThreads {
   /** If this many queues are blocked, all others wait as well. */
   private static final int WORKERS_MAX = 32;
 
-  private final Watchdog watchdog;
+  private final RaftRuntime runtime;
+  private final Lane timers;
   private final FatalErrorHandler failStop;
   private final Supplier<NodeStoppedException> stopReason;
   private final List<Worker> workers = new CopyOnWriteArrayList<>();
@@ -39,22 +42,27 @@ final class ApplyThreads {
 
   // The following fields are guarded by the monitor of this object.
   private final Queue<ApplyQueue> waiting = new ArrayDeque<>();
+  private final List<ApplyQueue> paused = new ArrayList<>();
   private @Nullable Worker idle;
   private long tasksBegun;
   private boolean isCheckScheduled;
 
   ApplyThreads(
-      Watchdog watchdog, FatalErrorHandler failStop, Supplier<NodeStoppedException> stopReason) {
-    this.watchdog = watchdog;
+      RaftRuntime runtime,
+      Lane timers,
+      FatalErrorHandler failStop,
+      Supplier<NodeStoppedException> stopReason) {
+    this.runtime = runtime;
+    this.timers = timers;
     this.failStop = failStop;
     this.stopReason = stopReason;
+    this.idle = addWorker();
   }
 
-  /** Starts a worker: the first one, or one that replaces a blocked worker. */
-  synchronized void startWorker() {
+  private Worker addWorker() {
     Worker worker = new Worker();
-    worker.start(); // First, because it fails if the process has too many threads.
     workers.add(worker);
+    return worker;
   }
 
   void submit(ApplyQueue queue, Task task) {
@@ -64,12 +72,33 @@ final class ApplyThreads {
       isAccepted = !isStopped;
       if (isAccepted) {
         queue.tasks.add(task);
-        woken = queue.isScheduled ? null : schedule(queue);
+        woken = queue.isScheduled || paused.contains(queue) ? null : schedule(queue);
       }
     }
-    LockSupport.unpark(woken);
+    wake(woken);
     if (!isAccepted) {
       task.onDiscarded().accept(stopReason.get());
+    }
+  }
+
+  /** Called by a task of the queue. The queue runs no further task until the pause ends, and then {@code first}. */
+  synchronized void pause(ApplyQueue queue, Duration pause, Task first) {
+    if (!isStopped) {
+      queue.tasks.addFirst(first);
+      paused.add(queue);
+      timers.schedule(pause, () -> resume(queue));
+    }
+  }
+
+  synchronized void resume(ApplyQueue queue) {
+    if (paused.remove(queue) && !queue.isScheduled) {
+      wake(schedule(queue));
+    }
+  }
+
+  private static void wake(@Nullable Worker worker) {
+    if (worker != null) {
+      worker.lane.execute(worker);
     }
   }
 
@@ -89,7 +118,7 @@ final class ApplyThreads {
     if (!isCheckScheduled) {
       isCheckScheduled = true;
       long begunBefore = tasksBegun;
-      watchdog.after(PATIENCE, () -> check(begunBefore));
+      timers.schedule(PATIENCE, () -> check(begunBefore));
     }
   }
 
@@ -98,7 +127,7 @@ final class ApplyThreads {
     if (!waiting.isEmpty()) {
       scheduleCheck();
       if (tasksBegun == begunBefore && workers.size() < WORKERS_MAX) {
-        startWorker();
+        wake(addWorker());
       }
     }
   }
@@ -107,7 +136,7 @@ final class ApplyThreads {
   private synchronized @Nullable Task nextTask(Worker worker) {
     ApplyQueue last = worker.queue;
     if (last != null) {
-      last.isScheduled = !last.tasks.isEmpty();
+      last.isScheduled = !last.tasks.isEmpty() && !paused.contains(last);
       if (last.isScheduled) {
         waiting.add(last);
       }
@@ -120,73 +149,60 @@ final class ApplyThreads {
     }
     if (idle == null) {
       idle = worker;
-    } else if (idle != worker) {
-      worker.isNeeded = false;
+    } else {
       workers.remove(worker);
     }
     return null;
   }
 
-  /** Discards all tasks that haven't begun, including future ones. Doesn't wait for running tasks. */
-  void stop() {
+  /** Discards all tasks that haven't begun, including future ones. The future completes after the running tasks. */
+  CompletableFuture<Void> stop() {
     List<Task> discarded = new ArrayList<>();
     synchronized (this) {
       isStopped = true;
+      waiting.addAll(paused);
+      paused.clear();
       workers.stream().map(worker -> worker.queue).filter(Objects::nonNull).forEach(waiting::add);
       for (ApplyQueue queue = waiting.poll(); queue != null; queue = waiting.poll()) {
         discarded.addAll(queue.tasks);
         queue.tasks.clear();
       }
     }
-    workers.forEach(LockSupport::unpark);
     discarded.forEach(task -> task.onDiscarded().accept(stopReason.get()));
+    return CompletableFuture.allOf(
+        workers.stream()
+            .map(worker -> worker.lane.shutdown())
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   boolean isStopped() {
     return isStopped;
   }
 
-  /** Waits until all threads have ended. Call {@link #stop} first. */
-  void awaitEnd() throws InterruptedException {
-    for (Worker worker : workers) {
-      worker.join();
-    }
-  }
-
   boolean ownsCurrentThread() {
-    return workers.contains(Thread.currentThread());
+    return workers.stream().anyMatch(worker -> worker.lane.isCurrent());
   }
 
   List<StallDetector.Worker> monitors() {
     return workers.stream().map(worker -> worker.monitor).toList();
   }
 
-  private final class Worker extends Thread {
+  private final class Worker implements Runnable {
+    private volatile @Nullable Thread thread;
+    private final Lane lane = runtime.lane("balsa-apply");
     private final Activity activity = new Activity();
-    private final StallDetector.Worker monitor = new StallDetector.Worker(activity, () -> this);
+    private final StallDetector.Worker monitor = new StallDetector.Worker(activity, () -> thread);
 
-    /** The queue of the current task. Changed only by this thread, under the lock. */
+    /** The queue of the current task. Changed only by this worker, under the lock. */
     private @Nullable ApplyQueue queue;
-
-    private boolean isNeeded = true;
-
-    Worker() {
-      super("balsa-apply");
-    }
 
     @Override
     public void run() {
+      thread = Thread.currentThread();
       try {
-        while (isNeeded && !isStopped) {
-          Task task = nextTask(this);
-          if (task != null) {
-            Objects.requireNonNull(queue).run(task, activity);
-            // If user code has set the flag, it must neither affect another group nor prevent
-            // parking.
-            var unused = Thread.interrupted();
-          } else if (isNeeded) {
-            LockSupport.park(this);
-          }
+        for (Task task = nextTask(this); task != null; task = nextTask(this)) {
+          Objects.requireNonNull(queue).run(task, activity);
+          var unused = Thread.interrupted(); // User code must not interrupt another group.
         }
       } catch (Throwable t) {
         failStop.fail("the apply thread failed", t);

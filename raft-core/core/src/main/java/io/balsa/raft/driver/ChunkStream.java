@@ -1,6 +1,9 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.Snapshot;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 
 /** Splits a stream into equal chunks. Only the last chunk may be shorter. An empty stream has one empty chunk. */
@@ -16,7 +19,14 @@ final class ChunkStream extends OutputStream {
     void accept(Bytes chunk, boolean last);
   }
 
-  ChunkStream(int chunkBytes, Sink sink) {
+  /** Writes a whole snapshot to the sink. */
+  static void split(Snapshot snapshot, int chunkBytes, Sink sink) throws IOException {
+    ChunkStream chunks = new ChunkStream(chunkBytes, sink);
+    snapshot.writeTo(new DataOutputStream(chunks));
+    chunks.emit(true);
+  }
+
+  private ChunkStream(int chunkBytes, Sink sink) {
     this.chunkBytes = chunkBytes;
     this.sink = sink;
     this.chunk = new byte[chunkBytes];
@@ -39,10 +49,6 @@ final class ChunkStream extends OutputStream {
       filled += count;
       from += count;
     }
-  }
-
-  void finish() {
-    emit(true);
   }
 
   private void emit(boolean last) {

@@ -1,17 +1,20 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the host's event loop on one thread at a time, with as few wake-ups as possible. Thread-safe. */
-final class EventLoop implements Runnable {
+final class EventLoop {
   /*
    * Waking a thread takes longer than most iterations, so an iteration runs on a thread that is already awake:
    *
@@ -19,15 +22,14 @@ final class EventLoop implements Runnable {
    *   messages              the I/O thread that has read them; it also writes the responses
    *   proposals, reads      an I/O thread, which must wake up anyway to write the appends
    *   durable writes        the log writer
-   *   deadlines             "balsa-loop"; also messages, proposals and reads if the transport has no I/O thread
+   *   deadlines             the lane "balsa-loop"; also messages, proposals and reads if the transport has no I/O thread
    *
    * No item is missed: adding an item requests a wake-up, unless a wake-up is already pending or the loop is running.
    * The woken thread clears the pending flag before it drains the inbox. After a thread has released the loop, it
-   * checks the inbox again and requests a wake-up if there are new items. "balsa-loop" also checks the inbox before it
-   * sleeps.
+   * checks the inbox again and requests a wake-up if there are new items.
    *
-   * No deadline is missed: wakeUpAt is the time at which "balsa-loop" wakes up. If an iteration on another thread sets
-   * an earlier deadline, that thread wakes "balsa-loop". Each time "balsa-loop" wakes up, it also drains the inbox, so
+   * No deadline is missed: each iteration ensures that a timer expires no later than the next deadline. If the timer
+   * finds the loop running, the owner sees its flag after the release. The timer's iteration also drains the inbox, so
    * that a stuck I/O thread can't delay items indefinitely.
    *
    * An iteration never blocks: it doesn't access the disk or call a state machine, a listener or the continuation of a
@@ -37,28 +39,34 @@ final class EventLoop implements Runnable {
   /** The maximum number of items per iteration. The limit ensures that deadlines are also checked under high load. */
   private static final int ITEMS_PER_ITERATION_MAX = 10_000;
 
-  private static final long AWAKE = Long.MIN_VALUE;
+  private static final long NEVER = Long.MAX_VALUE;
 
   private final Inbox inbox;
-  private final LongSupplier clock;
+  private final RaftRuntime runtime;
+  private final Lane lane;
   private final Handler handler;
   private final Predicate<Runnable> ioExecutor;
-  private final LoopOwnership ownership = new LoopOwnership();
+  private final Activity activity = new Activity();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Whether an I/O thread was asked to run an iteration, but hasn't started yet. */
+  /** The thread that runs the current iteration. No thread ever waits for this lock. */
+  private final AtomicReference<@Nullable Thread> owner = new AtomicReference<>();
+
+  /** Whether a thread was asked to run an iteration, but hasn't started yet. */
   private final AtomicBoolean wakeUpPending = new AtomicBoolean();
 
   /** The items of the current iteration. Preallocated, because growing the list could fail and lose items. */
   private final List<InboxItem> items = new ArrayList<>(ITEMS_PER_ITERATION_MAX);
 
-  /** The time at which "balsa-loop" wakes up, or {@link #AWAKE}. Only the owner of the loop accesses this field. */
-  private long wakeUpAt = AWAKE;
+  // Only the owner accesses the next two fields.
+  private RaftRuntime.Timer timer = () -> {};
+  private long timerDueAt = NEVER;
 
-  private volatile @Nullable Thread thread;
+  private volatile boolean hasTimerExpired;
 
   interface Handler {
-    /** Handles the items and all expired deadlines. Returns false if there was nothing to handle. Doesn't throw. */
-    boolean run(List<InboxItem> items);
+    /** Handles the items and all expired deadlines. Doesn't throw. */
+    void run(List<InboxItem> items);
 
     /** Returns the time at which {@link #run} must be called even if no item arrives. */
     long nextDeadline();
@@ -71,11 +79,12 @@ final class EventLoop implements Runnable {
   EventLoop(
       long inboxBytesMax,
       Supplier<NodeStoppedException> stopReason,
-      LongSupplier clock,
+      RaftRuntime runtime,
       Handler handler,
       Predicate<Runnable> ioExecutor) {
     this.inbox = new Inbox(inboxBytesMax, stopReason, this::requestWakeUp);
-    this.clock = clock;
+    this.runtime = runtime;
+    this.lane = runtime.lane("balsa-loop");
     this.handler = handler;
     this.ioExecutor = ioExecutor;
   }
@@ -85,78 +94,81 @@ final class EventLoop implements Runnable {
   }
 
   StallDetector.Worker monitor() {
-    return ownership.monitor();
+    return new StallDetector.Worker(activity, owner::get);
   }
 
   boolean isRunningOnCurrentThread() {
-    return ownership.isHeldByCurrentThread();
+    return Thread.currentThread().equals(owner.get());
   }
 
-  /** The body of the thread "balsa-loop". After this method has returned, no thread runs another iteration. */
-  @Override
-  public void run() {
-    thread = Thread.currentThread();
-    while (!inbox.isClosed()) {
-      ownership.acquire();
-      boolean wasBusy;
-      long sleepUntil;
-      try {
-        wasBusy = runIteration();
-        wakeUpAt = wasBusy ? AWAKE : handler.nextDeadline();
-        sleepUntil = wakeUpAt;
-      } finally {
-        ownership.release();
-      }
-      if (!wasBusy) {
-        inbox.await(sleepUntil - clock.getAsLong());
-      }
-    }
-    ownership.acquire();
+  /** Discards all items. The future completes when the last iteration has ended. */
+  CompletableFuture<Void> stop() {
+    inbox.close();
+    lane.shutdown();
+    tryRun();
+    return ended;
   }
 
   /** Runs an iteration, unless another thread is running one. That thread then checks the inbox again. */
   void tryRun() {
-    if (!ownership.tryAcquire()) {
+    if (owner.get() != null || !owner.compareAndSet(null, Thread.currentThread())) {
       return;
     }
-    boolean isEarlier;
-    try {
-      runIteration();
-      isEarlier = handler.nextDeadline() < wakeUpAt;
-      if (isEarlier) {
-        wakeUpAt = AWAKE;
-      }
-    } finally {
-      ownership.release();
+    if (inbox.isClosed()) {
+      owner.set(null);
+      ended.complete(null);
+      return;
     }
-    if (isEarlier) {
-      LockSupport.unpark(thread);
+    activity.begin();
+    try {
+      inbox.drainTo(items, ITEMS_PER_ITERATION_MAX);
+      handler.run(items);
+      items.clear();
+      setTimer();
+    } catch (Throwable t) {
+      handler.fail(items, t);
+      items.clear();
+    } finally {
+      activity.end();
+      owner.set(null);
+    }
+    if (inbox.isClosed()) {
+      tryRun();
+    } else if (hasTimerExpired) {
+      lane.execute(this::tryRun);
     } else if (!inbox.isEmpty()) {
       requestWakeUp();
     }
   }
 
-  private boolean runIteration() {
-    try {
-      inbox.drainTo(items, ITEMS_PER_ITERATION_MAX);
-      return handler.run(items);
-    } catch (Throwable t) {
-      handler.fail(items, t);
-      return false;
-    } finally {
-      items.clear();
+  /** Leaves a timer that is too early unchanged, because most iterations postpone the deadline. */
+  private void setTimer() {
+    if (hasTimerExpired) {
+      hasTimerExpired = false;
+      timerDueAt = NEVER;
     }
+    long deadline = handler.nextDeadline();
+    if (deadline < timerDueAt) {
+      timer.cancel();
+      timerDueAt = deadline;
+      long now = runtime.nanoTime();
+      timer = lane.schedule(Duration.ofNanos(Math.max(deadline, now) - now), this::onTimer);
+    }
+  }
+
+  private void onTimer() {
+    hasTimerExpired = true;
+    tryRun();
   }
 
   private void requestWakeUp() {
     // The plain reads avoid the cost of a compare-and-set under load, when a wake-up is usually
     // pending.
-    if (ownership.isHeld() || wakeUpPending.get() || !wakeUpPending.compareAndSet(false, true)) {
+    if (owner.get() != null || wakeUpPending.get() || !wakeUpPending.compareAndSet(false, true)) {
       return;
     }
     if (!ioExecutor.test(this::onWakeUp)) {
-      wakeUpPending.set(false);
-      inbox.wake();
+      lane.execute(this::onWakeUp);
     }
   }
 

@@ -15,6 +15,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.ApplyRange;
 import io.balsa.raft.protocol.Input;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
@@ -62,6 +63,7 @@ final class GroupApplier<R> {
   private final AppliedLogReader logReader;
   private final GroupMetrics metrics;
   private final Inbox inbox;
+  private final RaftRuntime runtime;
 
   /** The submitted work in order. Contains indexes instead of entries, so a long queue needs little memory. */
   private final Queue<Work> queue = new ConcurrentLinkedQueue<>();
@@ -94,6 +96,13 @@ final class GroupApplier<R> {
 
   private volatile boolean stopped;
 
+  // Only the apply thread accesses the next three fields.
+  private final StorageRetry retry = new StorageRetry();
+  private boolean isWaitingForSpace;
+
+  /** The last index of the range that is being applied. */
+  private long throughIndex;
+
   /** A range to apply, or a snapshot to install. */
   private sealed interface Work {
     record Apply(ApplyRange range) implements Work {}
@@ -122,6 +131,7 @@ final class GroupApplier<R> {
     this.changes = context.changes();
     this.snapshots = context.snapshots();
     this.inbox = context.host().inbox();
+    this.runtime = context.host().runtime();
     this.metrics = context.metrics();
     this.compaction = compaction;
     this.applied = applied;
@@ -169,12 +179,12 @@ final class GroupApplier<R> {
     }
   }
 
-  /** Captures the current state, so that it can be sent to a peer. Thread-safe. */
-  CompletableFuture<Captured> capture() {
+  /** Captures the current state for a peer. A witness gets no data, and only learns where its log starts. Thread-safe. */
+  CompletableFuture<Captured> capture(boolean forWitness) {
     return applyQueue.call(
         () -> {
           Invariant.check(!stopped, "%s has stopped", group);
-          return new Captured(meta(), stateMachine.capture());
+          return new Captured(meta(), forWitness ? sink -> {} : stateMachine.capture());
         });
   }
 
@@ -202,11 +212,6 @@ final class GroupApplier<R> {
     }
   }
 
-  /** Returns the id and the membership of the last applied entry. Thread-safe. */
-  CompletableFuture<SnapshotMeta> lastAppliedMeta() {
-    return applyQueue.call(this::meta);
-  }
-
   /** Prevents further calls to the state machine. Doesn't wait for a call that is in progress. Thread-safe. */
   void stop(NodeStoppedException reason) {
     stopped = true;
@@ -215,27 +220,29 @@ final class GroupApplier<R> {
   }
 
   private void runQueuedWork() {
-    for (Work next = queue.poll(); next != null; next = queue.poll()) {
+    while (!isWaitingForSpace && !queue.isEmpty()) {
+      Work next = queue.remove();
       if (next instanceof Work.Apply apply) {
-        applyThrough(mergeFollowing(apply.range().throughIndex()));
+        throughIndex = apply.range().throughIndex();
+        mergeFollowing();
+        applyRange();
       } else if (next instanceof Work.Install install) {
+        pendingInstalls.decrementAndGet();
         restore(install);
       }
     }
   }
 
   /** Merges consecutive queued ranges, so that a state machine that lags behind can apply larger batches. */
-  private long mergeFollowing(long throughIndex) {
-    long through = throughIndex;
+  private void mergeFollowing() {
     while (queue.peek() instanceof Work.Apply following
-        && following.range().fromIndex() == through + 1) {
-      through = following.range().throughIndex();
+        && following.range().fromIndex() == throughIndex + 1) {
+      throughIndex = following.range().throughIndex();
       queue.remove();
     }
-    return through;
   }
 
-  private void applyThrough(long throughIndex) {
+  private void applyRange() {
     while (applied.index() < throughIndex && mayApply()) {
       long fromIndex = applied.index() + 1;
       long toIndex = Math.min(throughIndex + 1, fromIndex + BATCH_ENTRIES_MAX);
@@ -263,22 +270,35 @@ final class GroupApplier<R> {
   }
 
   private boolean mayApply() {
-    return !isStopping() && pendingInstalls.get() == 0;
+    return !isStopping() && !isWaitingForSpace && pendingInstalls.get() == 0;
   }
 
   private boolean isStopping() {
     return stopped || applyQueue.isStopped();
   }
 
-  /** Called regularly while the apply thread waits for disk space, so that the wait isn't reported as a stall. */
-  private boolean isStoppingDuringWait() {
-    applyQueue.nextStep();
-    return isStopping();
+  /** Repeats a step after a pause. Until then, no query or capture runs, because the state may be partly changed. */
+  private void waitForSpace(String what, StorageException.Retryable cause, Runnable step) {
+    isWaitingForSpace = true;
+    applyQueue.continueAfter(
+        retry.onFailure(what, cause),
+        () -> {
+          if (!isStopping()) {
+            isWaitingForSpace = false;
+            step.run();
+            applyRange();
+            runQueuedWork();
+          }
+        });
+  }
+
+  private boolean isSkipped(List<Entry> batch) {
+    Entry first = batch.get(0);
+    return skipped.contains(first.id()) && first.kind() == Entry.Kind.COMMAND;
   }
 
   private void applyBatch(List<Entry> batch) {
-    EntryId through = batch.get(batch.size() - 1).id();
-    boolean isSkipped = skipped.contains(through) && batch.get(0).kind() == Entry.Kind.COMMAND;
+    boolean isSkipped = isSkipped(batch);
     List<Entry> commands = new ArrayList<>(batch.size());
     for (Entry entry : batch) {
       if (entry.kind() == Entry.Kind.COMMAND && !isSkipped) {
@@ -295,14 +315,30 @@ final class GroupApplier<R> {
         return;
       }
     }
+    applyBatch(batch, commands, new CommandResults<>(commands.size(), applyQueue::nextStep));
+  }
+
+  /** Applies the commands that have no result yet, and then completes the batch. */
+  private void applyBatch(List<Entry> batch, List<Entry> commands, CommandResults<R> results) {
+    EntryId through = batch.get(batch.size() - 1).id();
     boolean isMeasured = metrics.isEnabled();
-    long start = isMeasured ? System.nanoTime() : 0;
-    CommandResults<R> results = applyCommands(commands, through);
+    long start = isMeasured ? runtime.nanoTime() : 0;
+    try {
+      applyCommands(commands, through, results);
+    } catch (StorageException.Retryable e) {
+      waitForSpace("apply committed entries", e, () -> applyBatch(batch, commands, results));
+      return;
+    } catch (RuntimeException | Error e) {
+      // An entry may have been skipped or only partly applied, so the state must not be used again.
+      stopped = true;
+      failStop.fail(
+          new ApplyFailure(group, stateMachine, e).describe(commands, results.size(), through), e);
+    }
     if (isMeasured) {
-      long nanos = System.nanoTime() - start;
+      long nanos = runtime.nanoTime() - start;
       metrics.report(to -> to.onApplied(batch.size(), nanos));
     }
-    if (isSkipped) {
+    if (isSkipped(batch)) {
       logger.warn("{}: skipped the command {}: {}", group, through, SkippedEntries.REASON);
       results.refuse(SkippedEntries.REASON);
     }
@@ -338,53 +374,38 @@ final class GroupApplier<R> {
     }
   }
 
-  private CommandResults<R> applyCommands(List<Entry> commands, EntryId through) {
-    CommandResults<R> results = new CommandResults<>(commands.size(), applyQueue::nextStep);
-    try {
-      Failpoints.at(RaftFailpoint.APPLY_BEFORE);
-      StorageRetry.run(
-          "apply committed entries",
-          this::isStoppingDuringWait,
-          () ->
-              stateMachine.applyAll(
-                  commands.subList(results.size(), commands.size()), through, results));
-      Failpoints.at(RaftFailpoint.APPLY_AFTER);
-      Invariant.check(
-          results.size() == commands.size(),
-          "the state machine returned %2$d results for %1$d commands",
-          commands.size(),
-          results.size());
-    } catch (StorageException.Retryable e) {
-      stopped = true; // The group is being closed while the disk is full.
-    } catch (RuntimeException | Error e) {
-      // An entry may have been skipped or only partly applied, so the state must not be used again.
-      stopped = true;
-      failStop.fail(
-          new ApplyFailure(group, stateMachine, e).describe(commands, results.size(), through), e);
-    }
-    return results;
+  private void applyCommands(List<Entry> commands, EntryId through, CommandResults<R> results) {
+    Failpoints.at(RaftFailpoint.APPLY_BEFORE);
+    stateMachine.applyAll(commands.subList(results.size(), commands.size()), through, results);
+    retry.onSuccess();
+    Failpoints.at(RaftFailpoint.APPLY_AFTER);
+    Invariant.check(
+        results.size() == commands.size(),
+        "the state machine returned %2$d results for %1$d commands",
+        commands.size(),
+        results.size());
   }
 
   private void restore(Work.Install install) {
-    pendingInstalls.decrementAndGet();
     if (isStopping()) {
       return;
     }
     SnapshotMeta meta = install.meta();
-    long start = System.nanoTime();
+    long start = runtime.nanoTime();
     try {
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_INSTALL);
-      applyQueue.<IOException>runUnmonitored(() -> restoreWithRetries(meta));
+      applyQueue.<IOException>runUnmonitored(() -> restoreFrom(snapshots, stateMachine, meta));
+      retry.onSuccess();
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_INSTALL);
     } catch (StorageException.Retryable e) {
-      stopped = true; // The group is being closed while the disk is full.
+      waitForSpace("restore a snapshot", e, () -> restore(install));
       return;
     } catch (IOException | RuntimeException | Error e) {
       stopped = true;
       failStop.fail(ApplyFailure.describeRestore(group, meta, e), e);
       return;
     }
-    long nanos = System.nanoTime() - start;
+    long nanos = runtime.nanoTime() - start;
     metrics.report(to -> to.onSnapshotRestored(nanos));
     applied = meta.last();
     logReader.onApplied();
@@ -395,11 +416,6 @@ final class GroupApplier<R> {
     changes.onSnapshotInstalled(meta);
     inbox.put(new InboxItems.Completion(group, new Input.Applied(meta.index())));
     runDueReads();
-  }
-
-  private void restoreWithRetries(SnapshotMeta meta) throws IOException {
-    StorageRetry.<IOException>run(
-        "restore a snapshot", this::isStopping, () -> restoreFrom(snapshots, stateMachine, meta));
   }
 
   /** Restores the state machine from a stored snapshot. Called only on the apply thread. */

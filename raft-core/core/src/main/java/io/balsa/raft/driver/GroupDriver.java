@@ -15,6 +15,7 @@ import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
@@ -65,9 +66,7 @@ public final class GroupDriver<R> {
   /** Adds the group to the event loop, unless it was started or closed before. Blocks. */
   public void start() {
     driver.checkNotOwnThread();
-    CompletableFuture<Void> added = new CompletableFuture<>();
-    host().inbox().put(new InboxItems.Task(on -> on.add(eventHandler), added));
-    HostDriver.await(added);
+    driver.await(driver.onLoop(loop -> loop.add(eventHandler)));
   }
 
   public void propose(Bytes command, ProposalListener<R> listener) {
@@ -121,8 +120,7 @@ public final class GroupDriver<R> {
   }
 
   private <T> PendingRead<T> openRead(LongFunction<T> query) {
-    PendingRead<T> read =
-        context.reads().open(query, new NodeFuture<>(this), host().clock().getAsLong());
+    PendingRead<T> read = context.reads().open(query, new NodeFuture<>(this), host().now());
     if (eventHandler.awaitsStart()) {
       read.fail(new ReadFailedException(RejectReason.NO_LEADER));
     }
@@ -186,6 +184,14 @@ public final class GroupDriver<R> {
     return completions;
   }
 
+  GroupExecutors executors() {
+    return context.executors();
+  }
+
+  public RaftRuntime runtime() {
+    return host().runtime();
+  }
+
   public GroupId group() {
     return context.group();
   }
@@ -234,7 +240,7 @@ public final class GroupDriver<R> {
    */
   public <T> Optional<T> await(Function<CoreStatus, Optional<T>> query, long timeoutNanos)
       throws InterruptedException {
-    return publishedStatus.await(query, timeoutNanos);
+    return publishedStatus.await(runtime(), query, timeoutNanos);
   }
 
   /** Completes when the group has stopped: normally after {@link #close}, exceptionally after a fatal error. */
@@ -244,12 +250,11 @@ public final class GroupDriver<R> {
 
   /** Calls the handler on a thread of its own after a fatal error, immediately if it has already happened. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
-    String thread = "balsa-failure-" + status().self();
     var unused =
         stopped.whenComplete(
             (done, error) -> {
               if (error instanceof NodeStoppedException reason) {
-                new Thread(() -> handler.accept(reason), thread).start();
+                driver.runFailureHandler(() -> handler.accept(reason));
               }
             });
   }
@@ -257,11 +262,6 @@ public final class GroupDriver<R> {
   /** Registers a task that runs once before this group or its host is closed, while the group still works. */
   public void beforeClose(Runnable task) {
     closingTasks.addFirst(task);
-  }
-
-  /** Runs a task when the process ends. */
-  public static void onExit(Runnable task) {
-    Runtime.getRuntime().addShutdownHook(new Thread(task, "balsa-exit"));
   }
 
   /** Announces that the application has requested the removal of this node, or handles it. */
@@ -318,18 +318,12 @@ public final class GroupDriver<R> {
     }
     runClosingTasks();
     driver.prepareStop(List.of(this));
-    CompletableFuture<Void> removed = new CompletableFuture<>();
-    host().inbox().put(new InboxItems.Task(on -> on.remove(eventHandler), removed));
-    awaitQuietly(removed);
+    awaitQuietly(driver.onLoop(loop -> loop.remove(eventHandler)));
     stop(new NodeStoppedException(context.group() + " was closed"));
     awaitQuietly(host().writer().barrier());
     awaitQuietly(context.applyQueue().call(() -> true));
     awaitQuietly(completions.barrier());
-    try {
-      context.executors().awaitIdle();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    awaitQuietly(executors().shutdown());
     stopped.complete(null);
     driver.removeGroup(this);
   }
@@ -338,9 +332,7 @@ public final class GroupDriver<R> {
   void fail(NodeStoppedException reason) {
     failure = reason;
     eventHandler.stop(reason);
-    host()
-        .inbox()
-        .put(new InboxItems.Task(on -> on.remove(eventHandler), new CompletableFuture<>()));
+    var unused = driver.onLoop(loop -> loop.remove(eventHandler));
     stopped.completeExceptionally(reason);
   }
 
@@ -373,9 +365,9 @@ public final class GroupDriver<R> {
     return context.host();
   }
 
-  private static void awaitQuietly(CompletableFuture<?> done) {
+  private void awaitQuietly(CompletableFuture<?> done) {
     try {
-      done.join();
+      runtime().join(done);
     } catch (CompletionException e) {
       // The host has stopped, which has also stopped the group.
       assert e.getCause() instanceof NodeStoppedException : e;

@@ -554,5 +554,6 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     context.reads().stop(reason);
     transfers.stop(reason);
     publishedStatus.stop(reason);
+    context.applyQueue().resume(); // Last, so that no query sees a partly applied batch.
   }
 }

@@ -1,31 +1,33 @@
 package io.balsa.raft.driver;
 
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 
-/** Runs one group's tasks on the host's thread pools, and counts the unfinished tasks. Thread-safe. */
+/** Runs one group's tasks on the host's pools, and counts the unfinished tasks. Thread-safe. */
 final class GroupExecutors {
-  private final HostExecutors executors;
+  private final HostContext host;
   private final Set<Thread> busyThreads = ConcurrentHashMap.newKeySet();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private int running;
+  private boolean isShutDown;
 
-  GroupExecutors(HostExecutors executors) {
-    this.executors = executors;
+  GroupExecutors(HostContext host) {
+    this.host = host;
   }
 
   /**
    * Runs a log read for a lagging peer or for the application, or the write of a received snapshot chunk. Returns false
-   * if the host has stopped.
+   * after {@link #shutdown}.
    */
   boolean read(Runnable task) {
-    return execute(executors.readers(), task);
+    return execute(host.readers(), task);
   }
 
-  /** Runs the write or transfer of a snapshot. */
+  /** Runs the write of a snapshot, or a flush. */
   void snapshot(Runnable task) {
-    execute(executors.snapshots(), task);
+    execute(host.snapshotWriters(), task);
   }
 
   /** Returns whether the current thread is running a task of this group. */
@@ -33,40 +35,43 @@ final class GroupExecutors {
     return busyThreads.contains(Thread.currentThread());
   }
 
-  /** Blocks until all tasks have completed. Call this method only when no new tasks can be submitted. */
-  synchronized void awaitIdle() throws InterruptedException {
-    while (running > 0) {
-      wait();
+  /** Refuses further tasks. The future completes when all tasks have ended. */
+  synchronized CompletableFuture<Void> shutdown() {
+    isShutDown = true;
+    if (running == 0) {
+      ended.complete(null);
     }
+    return ended;
   }
 
-  /** Returns false if the host has stopped, so that the result of the task is no longer needed. */
   private boolean execute(Executor pool, Runnable task) {
-    begin();
-    try {
-      pool.execute(
-          () -> {
-            busyThreads.add(Thread.currentThread());
-            try {
-              task.run();
-            } finally {
-              busyThreads.remove(Thread.currentThread());
-              end();
-            }
-          });
-      return true;
-    } catch (RejectedExecutionException e) {
-      end();
+    if (!begin()) {
       return false;
     }
+    pool.execute(
+        () -> {
+          busyThreads.add(Thread.currentThread());
+          try {
+            task.run();
+          } finally {
+            busyThreads.remove(Thread.currentThread());
+            end();
+          }
+        });
+    return true;
   }
 
-  private synchronized void begin() {
-    running++;
+  /** Counts a task until {@link #end} is called, or returns false after {@link #shutdown}. */
+  synchronized boolean begin() {
+    if (!isShutDown) {
+      running++;
+    }
+    return !isShutDown;
   }
 
-  private synchronized void end() {
-    running--;
-    notifyAll();
+  synchronized void end() {
+    if (--running == 0 && isShutDown) {
+      ended.complete(null);
+    }
   }
 }

@@ -18,7 +18,6 @@ import io.balsa.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /** Recovers one group and assembles its components, on the thread that opens the group. Used only once. */
@@ -91,16 +90,16 @@ final class GroupStartup<R> {
     }
     Optional<EntryId> lastApplied =
         stateMachine instanceof DurableStateMachine<R> durable
-            ? Optional.of(HostDriver.await(applyQueue.call(durable::lastApplied)))
+            ? Optional.of(driver.await(applyQueue.call(durable::lastApplied)))
             : Optional.empty();
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(), lastApplied, initial);
-    recovery.write().ifPresent(batch -> HostDriver.await(host.writer().write(batch)));
+    recovery.write().ifPresent(batch -> driver.await(host.writer().write(batch)));
     recovery
         .restore()
         .ifPresent(
             meta ->
-                HostDriver.await(
+                driver.await(
                     applyQueue.call(
                         () -> {
                           GroupApplier.restoreFrom(snapshots, stateMachine, meta);
@@ -114,15 +113,15 @@ final class GroupStartup<R> {
     RaftConfig config = host.config();
     RestoredState log = recovery.log();
     long appliedIndex = recovery.applied().index();
-    long firstId = ProposalIds.first(ThreadLocalRandom.current());
+    long firstId = ProposalIds.first(host.runtime().random());
     long firstTransferId = (log.incarnation() << TRANSFER_BITS) + 1;
-    long now = host.clock().getAsLong();
+    long now = host.now();
     RaftCore core =
         RaftCore.restore(
             new CoreConfig(host.self(), group, config, isWitness()),
             log,
             appliedIndex,
-            ThreadLocalRandom.current().nextLong(),
+            host.runtime().random().nextLong(),
             now);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
     EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());
@@ -137,7 +136,7 @@ final class GroupStartup<R> {
             new ReadTable(firstId, config.readTimeoutNanos()),
             snapshots,
             applyQueue,
-            new GroupExecutors(host.executors()),
+            new GroupExecutors(host),
             new GroupMetrics(group),
             skipped,
             (description, cause) -> driver.failGroup(group, description, cause),
@@ -145,8 +144,8 @@ final class GroupStartup<R> {
     String name = host.self() + "/" + group;
     PublishedStatus publishedStatus =
         new PublishedStatus(
-            new StatusLog(name, core.status(), host.clock().getAsLong()),
-            new StatusListeners(name, host.executors().listeners()),
+            new StatusLog(name, core.status(), host.now()),
+            new StatusListeners(name, host.listeners()),
             core.status(),
             context.metrics());
     GroupApplier<R> applier =

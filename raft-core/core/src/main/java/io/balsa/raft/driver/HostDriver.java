@@ -16,9 +16,12 @@ import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.liveness.HostFailureDetector;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
+import io.balsa.raft.spi.RaftRuntime.Pool;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -27,12 +30,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +40,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs all groups of a process. Owns the threads, the log store, the snapshot store and the transport. Thread-safe.
+ * Runs all groups of a process. Owns its lanes, the log store, the snapshot store and the transport. Thread-safe.
  *
  * <p>All groups stop together: when the host is closed, or as soon as a store fails or an invariant is violated. A
  * stopped host can't be restarted. If a state machine fails, only its own group stops.
  */
 public final class HostDriver implements AutoCloseable {
-  private static final String STOP_THREAD = "balsa-stop";
+  private static final int READERS = 2;
+  private static final int SNAPSHOT_WRITERS = 8;
+
+  /** The number of listeners that can block at the same time without delaying others. */
+  private static final int LISTENERS = 32;
+
+  private static final Duration STOP_PATIENCE = Duration.ofSeconds(30);
   private static final int MESSAGES_PER_ITEM = 16;
   private static final Logger log = LoggerFactory.getLogger(HostDriver.class);
   private static final int GROUPS_LOGGED_MAX = 10;
@@ -55,7 +61,8 @@ public final class HostDriver implements AutoCloseable {
   private final Transport transport;
   private final HostEventHandler eventHandler;
   private final EventLoop eventLoop;
-  private final List<Thread> threads = new ArrayList<>();
+  private final Lane stopLane;
+  private final Pool failureHandlers;
 
   private final Map<GroupId, GroupDriver<?>> groups = new ConcurrentHashMap<>();
 
@@ -65,7 +72,6 @@ public final class HostDriver implements AutoCloseable {
   private final AtomicReference<NodeStoppedException> stopReason = new AtomicReference<>();
 
   private final CompletableFuture<Void> terminated = new CompletableFuture<>();
-  private final Watchdog watchdog = new Watchdog();
   private final AtomicBoolean waitReported = new AtomicBoolean();
 
   /** Whether the host exists only for one group, and therefore stops if this group fails. */
@@ -82,58 +88,57 @@ public final class HostDriver implements AutoCloseable {
       SnapshotStore snapshotStore,
       RaftRuntime runtime,
       Runnable onEnd) {
-    var unused = terminated.thenRun(onEnd);
+    this.stopLane = runtime.lane("balsa-stop");
+    this.failureHandlers = runtime.pool("balsa-failure-" + self, Integer.MAX_VALUE);
+    // The runtime keeps the JVM alive until the handlers have chosen the exit status.
+    var unused = terminated.thenCompose(done -> failureHandlers.shutdown()).thenRun(onEnd);
+    Lane timers = runtime.lane("balsa-watchdog");
     this.transport = transport;
     PeerSender peerSender = new PeerSender(transport);
     LongSupplier clock = runtime::nanoTime;
+    long startId = runtime.random().nextLong(1, Long.MAX_VALUE); // lets peers detect a restart
     HostFailureDetector failureDetector =
         new HostFailureDetector(
-            newStartId(), config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
+            startId, config.heartbeatIntervalNanos(), config.electionTimeoutNanos());
     HostPeers peers = new HostPeers(self, peerSender);
     HostMemory memory = new HostMemory(config);
     this.eventHandler =
         new HostEventHandler(clock, memory, peerSender, peers, failureDetector, this::fail);
     this.eventLoop =
         new EventLoop(
-            config.inboxBytesMax(), this::stopReason, clock, eventHandler, peerSender::execute);
+            config.inboxBytesMax(), this::stopReason, runtime, eventHandler, peerSender::execute);
     this.context =
         new HostContext(
             self,
             config,
-            clock,
+            runtime,
             memory,
             eventLoop.inbox(),
             peerSender,
             peers,
-            new LogWriter(logStore, peerSender, eventLoop::tryRun, this::fail, this::stopReason),
-            new ApplyThreads(watchdog, this::fail, this::stopReason),
-            new HostExecutors(),
-            new SnapshotRateLimiter(config.snapshotBytesPerSecond(), clock),
+            new LogWriter(runtime, logStore, peerSender, eventLoop::tryRun, this::fail),
+            new ApplyThreads(runtime, timers, this::fail, this::stopReason),
+            timers,
+            runtime.pool("balsa-read", READERS),
+            runtime.pool("balsa-snapshot", SNAPSHOT_WRITERS),
+            runtime.pool("balsa-listener", LISTENERS),
+            new TransferLimits(runtime, config.snapshotBytesPerSecond()),
             logStore,
             snapshotStore,
             this::fail);
-    threads.add(new Thread(eventLoop, "balsa-loop"));
-    threads.add(new Thread(context.writer(), "balsa-log"));
   }
 
-  private void startThreads() {
-    threads.forEach(Thread::start);
+  private void startStallDetector() {
     ApplyThreads applyThreads = context.applyThreads();
-    applyThreads.startWorker();
     StallDetector.Worker loop = eventLoop.monitor();
     new StallDetector(
             context.self(),
             () -> Stream.concat(Stream.of(loop), applyThreads.monitors().stream()).toList())
-        .startOn(watchdog);
-  }
-
-  /** Returns a new random id for each start of the host, so that peers can detect a restart. */
-  private static long newStartId() {
-    return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+        .startOn(context);
   }
 
   /**
-   * Starts the threads and the transport. The host takes ownership of the transport and the stores, and closes them
+   * Starts the host and the transport. The host takes ownership of the transport and the stores, and closes them
    * even if this method throws an exception.
    *
    * @param onEnd called when the stopped host no longer needs the runtime
@@ -150,7 +155,7 @@ public final class HostDriver implements AutoCloseable {
       Runnable onEnd) {
     HostDriver host =
         new HostDriver(self, config, transport, logStore, snapshotStore, runtime, onEnd);
-    host.startThreads();
+    host.startStallDetector();
     try {
       logStore.claim(self);
       transport.start(host.new InboundHandler());
@@ -200,18 +205,18 @@ public final class HostDriver implements AutoCloseable {
    */
   @Override
   public void close() {
-    Thread caller = Thread.currentThread();
-    if (caller.equals(stopping) || caller.getName().equals(STOP_THREAD)) {
+    if (Thread.currentThread().equals(stopping) || stopLane.isCurrent()) {
       return; // called by a continuation while the host is already stopping
     }
     checkNotOwnThread();
     groups.values().forEach(GroupDriver::runClosingTasks);
     prepareStop(groups.values());
-    if (stop(new NodeStoppedException("the node was closed"))) {
-      terminate();
+    NodeStoppedException reason = new NodeStoppedException("the node was closed");
+    if (stopReason.compareAndSet(null, reason)) {
+      terminate(stop(reason));
       groups.values().forEach(group -> group.stopped().complete(null));
     } else {
-      terminated.join();
+      context.runtime().join(terminated);
     }
   }
 
@@ -219,19 +224,30 @@ public final class HostDriver implements AutoCloseable {
   void prepareStop(Collection<GroupDriver<?>> stopping) {
     transferLeadership(stopping);
     List<GroupId> ids = stopping.stream().map(GroupDriver::group).toList();
-    CompletableFuture<Void> submitted = new CompletableFuture<>();
-    context.inbox().put(new InboxItems.Task(on -> on.persistCommitHints(ids), submitted));
+    CompletableFuture<Void> submitted = onLoop(loop -> loop.persistCommitHints(ids));
     awaitBriefly(submitted.thenCompose(done -> context.writer().barrier()), "the commit hints");
+  }
+
+  /** Runs a task on the event loop. The future fails if the host stops first. */
+  CompletableFuture<Void> onLoop(Consumer<HostEventHandler> task) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    context.inbox().put(new InboxItems.Task(task, done));
+    return done;
   }
 
   /** Waits up to an election timeout for a step that a stopping host can do without. */
   private void awaitBriefly(CompletableFuture<?> step, String name) {
+    if (!awaitAtMost(step, Duration.ofNanos(context.config().electionTimeoutNanos()))) {
+      log.debug("{}: stopping without {}", context.self(), name);
+    }
+  }
+
+  private boolean awaitAtMost(CompletableFuture<?> step, Duration timeout) {
     try {
-      step.get(context.config().electionTimeoutNanos(), TimeUnit.NANOSECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      log.debug("{}: stopping without {}", context.self(), name, e);
+      return context.runtime().await(step, timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      return false;
     }
   }
 
@@ -273,7 +289,7 @@ public final class HostDriver implements AutoCloseable {
   }
 
   private boolean isOwnThread() {
-    return threads.contains(Thread.currentThread())
+    return context.writer().ownsCurrentThread()
         || context.applyThreads().ownsCurrentThread()
         || isOnEventLoop();
   }
@@ -326,54 +342,56 @@ public final class HostDriver implements AutoCloseable {
     context.peerSender().close();
     NodeStoppedException reason =
         new NodeStoppedException("the node stopped: " + description, cause);
-    if (!stop(reason)) {
+    if (!stopReason.compareAndSet(null, reason)) {
       return;
     }
+    CompletableFuture<Void> idle = stop(reason);
     log.error("{}: stopping the node after a fatal error: {}", context.self(), description, cause);
-    Runnable termination =
+    stopLane.execute(
         () -> {
           groups.values().forEach(group -> group.stopped().completeExceptionally(reason));
-          terminate();
-        };
-    new Thread(termination, STOP_THREAD).start();
+          terminate(idle);
+        });
   }
 
-  /** Stops all communication and fails all pending requests. Returns whether this was the first call. */
-  private boolean stop(NodeStoppedException reason) {
-    if (!stopReason.compareAndSet(null, reason)) {
-      return false;
+  /** Runs a handler of the application on a thread of its own. */
+  void runFailureHandler(Runnable handler) {
+    if (!failureHandlers.tryExecute(handler)) {
+      context.runtime().lane("balsa-failure-" + context.self()).execute(handler);
     }
+  }
+
+  /** Stops all communication and fails all pending requests. The future completes when the running steps have ended. */
+  private CompletableFuture<Void> stop(NodeStoppedException reason) {
     stopping = Thread.currentThread();
     context.peerSender().close();
-    context.inbox().close();
-    context.writer().stop();
-    context.applyThreads().stop();
-    context.executors().shutDown();
-    watchdog.stop();
+    CompletableFuture<Void> idle =
+        CompletableFuture.allOf(
+            eventLoop.stop(),
+            context.writer().stop(reason),
+            context.applyThreads().stop(),
+            context.timers().shutdown());
+    context.listeners().shutdown();
     groups.values().forEach(group -> group.stop(reason));
     stopping = null;
-    return true;
+    return idle;
   }
 
-  private void terminate() {
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-      context.applyThreads().awaitEnd();
-      if (!context.executors().awaitEnd()) {
-        log.warn(
-            "{}: log reads or snapshots didn't finish in time; closing the stores anyway",
-            context.self());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      close(transport);
-      close(context.logStore());
-      close(context.snapshotStore());
-      terminated.complete(null);
+  private void terminate(CompletableFuture<Void> idle) {
+    boolean isIdle = awaitAtMost(idle, Duration.ofNanos(Long.MAX_VALUE));
+    CompletableFuture<?>[] tasks =
+        groups.values().stream()
+            .map(group -> group.executors().shutdown())
+            .toArray(CompletableFuture<?>[]::new);
+    if (isIdle && !awaitAtMost(CompletableFuture.allOf(tasks), STOP_PATIENCE)) {
+      log.warn(
+          "{}: log reads or snapshots didn't finish in time; closing the stores anyway",
+          context.self());
     }
+    close(transport);
+    close(context.logStore());
+    close(context.snapshotStore());
+    terminated.complete(null);
   }
 
   private void close(AutoCloseable part) {
@@ -384,9 +402,9 @@ public final class HostDriver implements AutoCloseable {
     }
   }
 
-  static <T> T await(CompletableFuture<T> future) {
+  <T> T await(CompletableFuture<T> future) {
     try {
-      return future.join();
+      return context.runtime().join(future);
     } catch (CompletionException e) {
       if (e.getCause() instanceof RaftException recoveryFailure) {
         throw recoveryFailure;
@@ -430,7 +448,8 @@ public final class HostDriver implements AutoCloseable {
     public List<GroupMessage> messagesToStranger(NodeId node) {
       List<GroupMessage> messages = new ArrayList<>();
       groups.values().forEach(group -> group.exclusionOf(node).ifPresent(messages::add));
-      Collections.shuffle(messages); // the transport may send only some of them each time
+      // The transport may send only the first of them each time.
+      Collections.rotate(messages, context.runtime().random().nextInt());
       return messages;
     }
   }

@@ -36,8 +36,6 @@ final class HostEventHandler implements EventLoop.Handler {
 
   private long now;
 
-  private int handledItems;
-
   private final LongAdder iterations = new LongAdder();
 
   /** Whether an iteration has thrown an exception. No iteration may run after that, because the state is unreliable. */
@@ -63,8 +61,8 @@ final class HostEventHandler implements EventLoop.Handler {
   }
 
   @Override
-  public boolean run(List<InboxItem> items) {
-    handledItems = 0;
+  public void run(List<InboxItem> items) {
+    int handledItems = 0;
     try {
       Invariant.check(!failed, "the event loop has already failed");
       // The clock is read after the inbox was drained, so all items arrived before this time.
@@ -72,15 +70,12 @@ final class HostEventHandler implements EventLoop.Handler {
       for (; handledItems < items.size(); handledItems++) {
         items.get(handledItems).onLoop(this);
       }
-      if (items.isEmpty() && nextDeadline() > now) {
-        return false;
+      if (!items.isEmpty() || nextDeadline() <= now) {
+        iterations.increment();
+        finishIteration();
       }
-      iterations.increment();
-      finishIteration();
-      return true;
     } catch (Throwable t) {
       fail(items.subList(handledItems, items.size()), t);
-      return false;
     }
   }
 

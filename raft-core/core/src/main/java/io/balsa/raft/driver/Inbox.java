@@ -2,6 +2,8 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.model.NodeStoppedException;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -11,17 +13,20 @@ import java.util.function.Supplier;
  */
 final class Inbox {
   private final long bytesMax;
-  private final BlockingMailbox<InboxItem> mailbox;
+  private final Supplier<NodeStoppedException> stopReason;
+  private final Queue<InboxItem> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong waitingBytes = new AtomicLong();
 
   /** Wakes the event loop after an item was added. */
   private final Runnable onItem;
 
+  private volatile boolean isClosed;
+
   /** {@code stopReason} is called only after the host has started to stop. */
   Inbox(long bytesMax, Supplier<NodeStoppedException> stopReason, Runnable onItem) {
     this.bytesMax = bytesMax;
     this.onItem = onItem;
-    this.mailbox = new BlockingMailbox<>(item -> item.onDiscard(stopReason.get()));
+    this.stopReason = stopReason;
   }
 
   /** Adds an item, or returns false if the inbox is full. Thread-safe. */
@@ -40,13 +45,16 @@ final class Inbox {
 
   /** Adds an item regardless of the limit. Thread-safe. */
   void put(InboxItem item) {
-    mailbox.putQuietly(item);
+    putQuietly(item);
     onItem.run();
   }
 
   /** Like {@link #put}, but without a wake-up. The item waits for the next iteration. */
   void putQuietly(InboxItem item) {
-    mailbox.putQuietly(item);
+    queue.add(item);
+    if (isClosed) {
+      discardAll();
+    }
   }
 
   /** Returns the size of all waiting items. Thread-safe. */
@@ -55,34 +63,36 @@ final class Inbox {
   }
 
   boolean isEmpty() {
-    return mailbox.isEmpty();
-  }
-
-  /** Wakes the thread "balsa-loop" from {@link #await}. Thread-safe. */
-  void wake() {
-    mailbox.wake();
+    return queue.isEmpty();
   }
 
   /** Moves up to {@code max} items to {@code target}, which must be empty. Called only on the event loop. */
   void drainTo(List<InboxItem> target, int max) {
-    mailbox.drainTo(target, max);
     long drained = 0;
-    for (InboxItem item : target) {
+    while (target.size() < max) {
+      InboxItem item = queue.poll();
+      if (item == null) {
+        break;
+      }
+      target.add(item);
       drained += item.bytes();
     }
     waitingBytes.addAndGet(-drained);
   }
 
-  /** Sleeps until an item arrives, {@link #wake} is called, or the timeout expires. Called only on "balsa-loop". */
-  void await(long nanos) {
-    mailbox.await(nanos);
+  /** Discards all items, including those that are added later. Thread-safe. */
+  void close() {
+    isClosed = true;
+    discardAll();
   }
 
-  void close() {
-    mailbox.close();
+  private void discardAll() {
+    for (InboxItem item = queue.poll(); item != null; item = queue.poll()) {
+      item.onDiscard(stopReason.get());
+    }
   }
 
   boolean isClosed() {
-    return mailbox.isClosed();
+    return isClosed;
   }
 }

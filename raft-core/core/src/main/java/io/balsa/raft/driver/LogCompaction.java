@@ -5,7 +5,6 @@ import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeStoppedException;
-import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
@@ -13,7 +12,6 @@ import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -31,7 +29,7 @@ final class LogCompaction {
   private final GroupId group;
   private final StateMachine<?> stateMachine;
   private final GroupSnapshots snapshots;
-  private final RaftConfig config;
+  private final HostContext host;
   private final GroupExecutors executors;
   private final GroupMetrics metrics;
   private final Consumer<Input> inbox;
@@ -48,7 +46,7 @@ final class LogCompaction {
     this.group = context.group();
     this.stateMachine = context.stateMachine();
     this.snapshots = context.snapshots();
-    this.config = context.host().config();
+    this.host = context.host();
     this.executors = context.executors();
     this.metrics = context.metrics();
     this.failStop = context.failStop();
@@ -57,7 +55,7 @@ final class LogCompaction {
   }
 
   boolean isDue(long appliedIndex) {
-    return appliedIndex - lastSnapshotIndex >= config.snapshotEveryEntries();
+    return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries();
   }
 
   /** Returns the application's requests, which the next snapshot or flush serves. Thread-safe. */
@@ -83,7 +81,7 @@ final class LogCompaction {
       if (flushing.compareAndSet(false, true)) {
         lastSnapshotIndex = meta.index();
         requests.onStarted();
-        executors.snapshot(() -> flush(durable, meta.index()));
+        executors.snapshot(() -> flush(durable, meta.index(), new StorageRetry()));
       }
     } else if (snapshots.tryReserve()) {
       lastSnapshotIndex = meta.index();
@@ -97,26 +95,31 @@ final class LogCompaction {
    * Flushes the state machine. The flushed state may include entries that weren't yet reported to the core as applied,
    * so the log is compacted only up to {@code appliedIndex}.
    */
-  private void flush(DurableStateMachine<?> durable, long appliedIndex) {
-    long start = System.nanoTime();
+  private void flush(DurableStateMachine<?> durable, long appliedIndex, StorageRetry retry) {
+    long start = host.now();
     try {
-      EntryId flushed = StorageRetry.call("flush the state", () -> stopped, durable::flush);
+      EntryId flushed = durable.flush();
+      retry.onSuccess();
       onDurable(Math.min(flushed.index(), appliedIndex), start);
     } catch (StorageException.Retryable e) {
-      log.debug("{}: closed while the state waits for disk space", group, e);
+      Runnable again = () -> executors.snapshot(() -> flush(durable, appliedIndex, retry));
+      if (!stopped) {
+        host.timers().schedule(retry.onFailure("flush the state", e), again);
+      }
+      return;
     } catch (RuntimeException | Error e) {
       failStop.fail(group + ": can't flush the state machine", e);
-    } finally {
-      flushing.set(false);
-      snapshots.notifyReleased();
     }
+    flushing.set(false);
+    snapshots.notifyReleased();
   }
 
   private void write(SnapshotMeta meta, Snapshot captured) {
-    long start = System.nanoTime();
+    long start = host.now();
     try (captured;
         SnapshotStore.Writer writer = snapshots.create(meta)) {
-      writeChunks(captured, writer);
+      ChunkStream.split(
+          captured, host.config().snapshotChunkBytes(), (chunk, last) -> writer.write(chunk));
       snapshots.commit(writer, meta);
       onDurable(meta.index(), start);
     } catch (StorageException.Retryable e) {
@@ -134,19 +137,10 @@ final class LogCompaction {
     }
   }
 
-  private void writeChunks(Snapshot captured, SnapshotStore.Writer writer) throws IOException {
-    ChunkStream chunks =
-        new ChunkStream(config.snapshotChunkBytes(), (chunk, last) -> writer.write(chunk));
-    DataOutputStream sink = new DataOutputStream(chunks);
-    captured.writeTo(sink);
-    sink.flush();
-    chunks.finish();
-  }
-
   private void onDurable(long index, long startNanos) {
     Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_TAKEN);
-    inbox.accept(new Input.SnapshotTaken(index, Math.max(0, index - config.keepEntries())));
-    long nanos = System.nanoTime() - startNanos;
+    inbox.accept(new Input.SnapshotTaken(index, Math.max(0, index - host.config().keepEntries())));
+    long nanos = host.now() - startNanos;
     metrics.report(to -> to.onSnapshotTaken(nanos));
     requests.onDurable(index);
   }

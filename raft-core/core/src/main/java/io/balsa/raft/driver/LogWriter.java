@@ -5,33 +5,48 @@ import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Send;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread "balsa-log", the only writer of the host's log. It writes all pending batches of all groups with one
+ * The lane "balsa-log", the only writer of the host's log. It writes all pending batches of all groups with one
  * flush, and then sends the messages that depend on them.
  *
  * <p>Any failure stops the host. Writes are never retried: after a failed fsync, the kernel may mark pages as clean
  * although their data never reached the disk. The only exception is a full disk that the store detects before it writes
  * ({@link StorageRetry}).
  */
-final class LogWriter implements Runnable {
+final class LogWriter {
   /** Bounded by {@link HostMemory#isLogBacklogFull}. */
-  private final BlockingMailbox<Item> mailbox;
+  private final Queue<Item> waiting = new ConcurrentLinkedQueue<>();
 
+  /** Whether a step is submitted, is running, or waits for disk space. */
+  private final AtomicBoolean isBusy = new AtomicBoolean();
+
+  private final RaftRuntime runtime;
+  private final Lane lane;
   private final LogStore store;
   private final OutboundBatch outbox;
   private final Runnable tryRunLoop;
   private final FatalErrorHandler failStop;
+  private volatile @Nullable NodeStoppedException stopReason;
+
+  // The state of the current write. Only the lane accesses it.
+  private final List<Item> items = new ArrayList<>();
+  private final StorageRetry retry = new StorageRetry();
 
   /** Receives the outcome of a write. Called on the log writer thread. */
   interface Client {
@@ -65,27 +80,23 @@ final class LogWriter implements Runnable {
       @Nullable CompletableFuture<Void> done) {}
 
   LogWriter(
+      RaftRuntime runtime,
       LogStore store,
       PeerSender peerSender,
       Runnable tryRunLoop,
-      FatalErrorHandler failStop,
-      Supplier<NodeStoppedException> stopReason) {
+      FatalErrorHandler failStop) {
+    this.runtime = runtime;
+    this.lane = runtime.lane("balsa-log");
     this.store = store;
     this.tryRunLoop = tryRunLoop;
     this.outbox = new OutboundBatch(peerSender);
     this.failStop = failStop;
-    this.mailbox =
-        new BlockingMailbox<>(
-            item -> {
-              if (item.done() != null) {
-                item.done().completeExceptionally(stopReason.get());
-              }
-            });
   }
 
   /** Adds an item. Thread-safe, but each group must add its items in order, from one thread at a time. */
   void put(Item item) {
-    mailbox.put(item);
+    waiting.add(item);
+    wake();
   }
 
   /** Writes a batch for a group that isn't running yet. Thread-safe. */
@@ -100,52 +111,72 @@ final class LogWriter implements Runnable {
 
   private CompletableFuture<Void> put(Optional<PersistBatch> batch) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    mailbox.put(new Item(new NoClient(), batch, List.of(), Optional.empty(), done));
+    put(new Item(new NoClient(), batch, List.of(), Optional.empty(), done));
     return done;
   }
 
-  void stop() {
-    mailbox.close();
+  boolean ownsCurrentThread() {
+    return lane.isCurrent();
   }
 
-  @Override
-  public void run() {
-    List<Item> items = new ArrayList<>();
-    try {
-      while (!mailbox.isClosed()) {
-        mailbox.drainTo(items, Integer.MAX_VALUE);
-        if (items.isEmpty()) {
-          mailbox.await(Long.MAX_VALUE);
-        } else {
-          process(items);
-          items.clear();
-        }
+  /** Discards all items, including future ones. The future completes when the store is no longer in use. */
+  CompletableFuture<Void> stop(NodeStoppedException reason) {
+    stopReason = reason;
+    wake();
+    return lane.shutdown().thenRun(() -> items.forEach(item -> discard(item, reason)));
+  }
+
+  private static void discard(Item item, NodeStoppedException reason) {
+    if (item.done() != null) {
+      item.done().completeExceptionally(reason);
+    }
+  }
+
+  private void wake() {
+    NodeStoppedException reason = stopReason;
+    if (reason != null) {
+      for (Item item = waiting.poll(); item != null; item = waiting.poll()) {
+        discard(item, reason);
       }
+    } else if (!isBusy.get() && !waiting.isEmpty() && isBusy.compareAndSet(false, true)) {
+      lane.execute(() -> run(this::writeWaiting));
+    }
+  }
+
+  private void run(Runnable step) {
+    try {
+      step.run();
     } catch (Throwable t) {
       failStop.fail("can't write the log", t);
-      NodeStoppedException reason = new NodeStoppedException("can't write the log", t);
-      items.stream()
-          .flatMap(item -> Optional.ofNullable(item.done()).stream())
-          .forEach(done -> done.completeExceptionally(reason));
     }
   }
 
-  private void process(List<Item> items) {
-    int from = 0;
-    for (int i = 0; i < items.size(); i++) {
-      // Each compaction must run before all later batches, because these may reset the log. The
-      // items are therefore processed in parts, and each compaction ends a part.
-      if (items.get(i).compact().isPresent() || i == items.size() - 1) {
-        processBatch(items.subList(from, i + 1));
-        from = i + 1;
+  private void writeWaiting() {
+    for (Item item = waiting.poll(); item != null; item = waiting.poll()) {
+      items.add(item);
+      if (item.compact().isPresent()) {
+        break; // A compaction must run before all later batches, because these may reset the log.
       }
     }
+    if (stopReason == null) { // Otherwise, some items may have been discarded.
+      persist(runtime.nanoTime());
+    }
   }
 
-  private void processBatch(List<Item> items) {
-    long start = System.nanoTime();
-    persist(items);
-    long nanos = System.nanoTime() - start;
+  private void persist(long startedAt) {
+    List<PersistBatch> batches = new ArrayList<>(items.size());
+    items.forEach(item -> item.batch().ifPresent(batches::add));
+    if (!batches.isEmpty()) {
+      Failpoints.at(RaftFailpoint.LOG_BEFORE_WRITE);
+      if (!attempt("write the log", () -> store.persist(batches), () -> persist(startedAt))) {
+        return;
+      }
+      Failpoints.at(RaftFailpoint.LOG_AFTER_WRITE);
+    }
+    onDurable(runtime.nanoTime() - startedAt);
+  }
+
+  private void onDurable(long nanos) {
     for (Item item : items) {
       item.afterPersist().forEach(send -> item.client().send(send, outbox));
     }
@@ -154,29 +185,39 @@ final class LogWriter implements Runnable {
     if (notifyClients(items, nanos)) {
       tryRunLoop.run();
     }
+    finish();
+  }
+
+  /** Can be repeated, because only the last item can contain a compaction. */
+  private void finish() {
     for (Item item : items) {
-      item.compact().ifPresent(base -> compact(item, base));
+      if (item.compact().isPresent()) {
+        Failpoints.at(RaftFailpoint.LOG_BEFORE_COMPACT);
+        Runnable compaction = () -> item.client().compact(store, item.compact().get());
+        if (!attempt("compact the log", compaction, this::finish)) {
+          return;
+        }
+        Failpoints.at(RaftFailpoint.LOG_AFTER_COMPACT);
+      }
       if (item.done() != null) {
         item.done().complete(null);
       }
     }
+    items.clear();
+    isBusy.set(false);
+    wake();
   }
 
-  private void persist(List<Item> items) {
-    List<PersistBatch> batches = new ArrayList<>(items.size());
-    items.forEach(item -> item.batch().ifPresent(batches::add));
-    if (!batches.isEmpty()) {
-      Failpoints.at(RaftFailpoint.LOG_BEFORE_WRITE);
-      StorageRetry.run("write the log", mailbox::isClosed, () -> store.persist(batches));
-      Failpoints.at(RaftFailpoint.LOG_AFTER_WRITE);
+  /** Calls the store. If the disk is full, returns false, and runs {@code again} after a pause. */
+  private boolean attempt(String what, Runnable call, Runnable again) {
+    try {
+      call.run();
+      retry.onSuccess();
+      return true;
+    } catch (StorageException.Retryable e) {
+      lane.schedule(retry.onFailure(what, e), () -> run(again));
+      return false;
     }
-  }
-
-  private void compact(Item item, SnapshotMeta base) {
-    Failpoints.at(RaftFailpoint.LOG_BEFORE_COMPACT);
-    StorageRetry.run(
-        "compact the log", mailbox::isClosed, () -> item.client().compact(store, base));
-    Failpoints.at(RaftFailpoint.LOG_AFTER_COMPACT);
   }
 
   /** Returns whether any batch was written. */

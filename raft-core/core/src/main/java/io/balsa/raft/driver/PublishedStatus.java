@@ -3,8 +3,10 @@ package io.balsa.raft.driver;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +18,9 @@ final class PublishedStatus {
 
   /** The term of the leader that was last reported to {@code metrics}. */
   private long leaderTerm;
+
+  /** Completes at the next change for which threads can wait, and is then replaced. */
+  private volatile CompletableFuture<Void> changed = new CompletableFuture<>();
 
   private volatile CoreStatus current;
   private volatile @Nullable NodeStoppedException stopped;
@@ -73,22 +78,22 @@ final class PublishedStatus {
   }
 
   /** Like {@link GroupDriver#await}. */
-  <T> Optional<T> await(Function<CoreStatus, Optional<T>> query, long timeoutNanos)
+  <T> Optional<T> await(
+      RaftRuntime runtime, Function<CoreStatus, Optional<T>> query, long timeoutNanos)
       throws InterruptedException {
-    long deadline = System.nanoTime() + timeoutNanos;
-    synchronized (this) {
-      while (true) {
-        Optional<T> value = query.apply(current);
-        long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-        if (value.isPresent() || leftMillis <= 0) {
-          return value;
-        }
-        NodeStoppedException reason = stopped;
-        if (reason != null) {
-          throw reason;
-        }
-        wait(leftMillis);
+    long start = runtime.nanoTime();
+    while (true) {
+      CompletableFuture<Void> next = changed;
+      Optional<T> value = query.apply(current);
+      long leftNanos = timeoutNanos - (runtime.nanoTime() - start);
+      if (value.isPresent() || leftNanos <= 0) {
+        return value;
       }
+      NodeStoppedException reason = stopped;
+      if (reason != null) {
+        throw reason;
+      }
+      var unused = runtime.await(next, Duration.ofNanos(leftNanos));
     }
   }
 
@@ -98,6 +103,8 @@ final class PublishedStatus {
   }
 
   private synchronized void wakeWaiters() {
-    notifyAll();
+    CompletableFuture<Void> awaited = changed;
+    changed = new CompletableFuture<>();
+    awaited.complete(null);
   }
 }

@@ -1,8 +1,10 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.driver.SnapshotTransfer.AbortedException;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -10,20 +12,24 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.protocol.Send.SendSnapshot;
 import io.balsa.raft.spi.DurableStateMachine;
-import java.io.DataOutputStream;
+import io.balsa.raft.spi.Snapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one group's snapshots to lagging peers, one at a time per peer, on pool threads. Sends the stored snapshot if
+ * Sends one group's snapshots to lagging peers, one at a time per peer, in steps on a pool. Sends the stored snapshot if
  * it is recent enough, and otherwise captures a new one. For a durable state machine, always captures a new snapshot.
  * Thread-safe.
  */
@@ -43,7 +49,8 @@ final class SnapshotSender {
 
   private final GroupContext<?> context;
   private final GroupApplier<?> applier;
-  private final SnapshotTransfer.Timing timing;
+  private final HostContext host;
+  private final Executor pool;
   private final AtomicLong nextTransferId;
   private final Map<NodeId, SnapshotTransfer> active = new ConcurrentHashMap<>();
   private volatile boolean stopped;
@@ -52,27 +59,22 @@ final class SnapshotSender {
   SnapshotSender(GroupContext<?> context, GroupApplier<?> applier, long firstTransferId) {
     this.context = context;
     this.applier = applier;
-    HostContext host = context.host();
-    this.timing =
-        new SnapshotTransfer.Timing(
-            host.snapshotRate(), host.clock(), host.config().electionTimeoutNanos());
+    this.host = context.host();
+    this.pool = host.transfers().pool();
     this.nextTransferId = new AtomicLong(firstTransferId);
   }
 
   /** Starts a transfer unless one to the same peer is running. Aborts a running transfer whose snapshot is too old. */
   void start(SendSnapshot send) {
-    GroupId group = context.group();
     SnapshotTransfer transfer =
-        new SnapshotTransfer(
-            context.host().peerSender(), timing, group, send, nextTransferId.getAndIncrement());
-    if (stopped) {
-      return;
-    }
+        new SnapshotTransfer(host, context.group(), send, nextTransferId.getAndIncrement());
     SnapshotTransfer running = active.putIfAbsent(send.to(), transfer);
-    if (running == null) {
-      context.executors().snapshot(() -> run(send, transfer));
-    } else {
+    if (running != null) {
       running.abortUnlessCovers(send.atLeast());
+    } else if (!stopped && context.executors().begin()) {
+      Producer producer = new Producer(send, transfer);
+      host.transfers().add(transfer);
+      producer.after(transfer.admission(), admitted -> producer.selectSnapshot());
     }
   }
 
@@ -103,110 +105,148 @@ final class SnapshotSender {
     active.values().forEach(SnapshotTransfer::abort);
   }
 
-  private void run(SendSnapshot send, SnapshotTransfer transfer) {
-    Input outcome = new Input.SnapshotFailed(send.to());
-    try {
-      if (stopped) {
-        return;
-      }
-      long start = System.nanoTime();
-      SnapshotMeta sent = sendSnapshot(send, transfer);
-      long nanos = System.nanoTime() - start;
-      context.metrics().report(to -> to.onSnapshotSent(send.to(), nanos));
-      Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_SENT);
-      outcome = new Input.SnapshotSent(send.to(), sent);
-    } catch (StorageException.Retryable e) {
+  private void report(NodeId peer, Throwable failure) {
+    GroupId group = context.group();
+    if (failure instanceof StorageException.Retryable) {
       log.warn(
           "{}: can't send a snapshot to {}: out of disk space or file descriptors; retrying",
-          context.group(),
-          send.to(),
-          e);
-    } catch (StorageException e) {
-      context.host().failStop().fail(context.group() + ": can't read the stored snapshot", e);
-    } catch (SnapshotTransfer.AbortedException e) {
-      log.info(
-          "{}: aborted the snapshot transfer to {}: {}",
-          context.group(),
-          send.to(),
-          e.getMessage());
-    } catch (IOException | RuntimeException e) {
-      log.warn("{}: the snapshot transfer to {} failed; retrying", context.group(), send.to(), e);
-    } catch (Error e) {
-      context.failStop().fail(context.group() + ": failed to send a snapshot to " + send.to(), e);
-    } finally {
+          group,
+          peer,
+          failure);
+    } else if (failure instanceof StorageException) {
+      host.failStop().fail(group + ": can't read the stored snapshot", failure);
+    } else if (failure instanceof AbortedException) {
+      log.info("{}: aborted the snapshot transfer to {}: {}", group, peer, failure.getMessage());
+    } else if (failure instanceof Error) {
+      context.failStop().fail(group + ": failed to send a snapshot to " + peer, failure);
+    } else {
+      log.warn("{}: the snapshot transfer to {} failed; retrying", group, peer, failure);
+    }
+  }
+
+  @FunctionalInterface
+  private interface Step<T> {
+    void run(T input) throws IOException;
+  }
+
+  /** Feeds one transfer with chunks. Each step ends by calling {@link #after} or {@link #end}, or with an exception. */
+  private final class Producer {
+    private final SendSnapshot send;
+    private final SnapshotTransfer transfer;
+    private final int chunkBytes = host.config().snapshotChunkBytes();
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private SnapshotMeta meta = SnapshotMeta.NONE;
+    private long startedAt;
+
+    Producer(SendSnapshot send, SnapshotTransfer transfer) {
+      this.send = send;
+      this.transfer = transfer;
+    }
+
+    <T> void after(CompletableFuture<T> input, Step<T> step) {
+      var unused = input.whenCompleteAsync((value, failure) -> run(input, step), pool);
+    }
+
+    private <T> void run(CompletableFuture<T> completed, Step<T> step) {
+      try {
+        step.run(completed.join());
+      } catch (IOException | RuntimeException | Error e) {
+        report(
+            send.to(), e instanceof CompletionException && e.getCause() != null ? e.getCause() : e);
+        end(new Input.SnapshotFailed(send.to()));
+      }
+    }
+
+    void selectSnapshot() throws IOException {
+      startedAt = host.now();
+      boolean isDurable = context.stateMachine() instanceof DurableStateMachine<?>;
+      Optional<SnapshotMeta> stored =
+          isDurable || send.toWitness() ? Optional.empty() : context.snapshots().latest();
+      if (stored.isPresent() && stored.get().index() >= send.atLeast()) {
+        start(stored.get());
+        pull(context.snapshots().open(meta));
+      } else {
+        after(applier.capture(send.toWitness()).exceptionally(this::abort), this::sendCaptured);
+      }
+    }
+
+    private GroupApplier.Captured abort(Throwable cause) {
+      throw new AbortedException("can't capture the state: " + cause);
+    }
+
+    private void start(SnapshotMeta selected) {
+      if (selected.index() < send.atLeast()) {
+        throw new AbortedException(
+            "the peer needs a newer snapshot, but this node has only applied entries up to "
+                + selected.last());
+      }
+      meta = selected;
+      transfer.start(selected);
+    }
+
+    private void sendCaptured(GroupApplier.Captured captured) throws IOException {
+      resources.push(captured.snapshot());
+      start(captured.meta());
+      Optional<InputStream> content = captured.snapshot().open();
+      if (content.isPresent()) {
+        pull(content.get());
+      } else {
+        ChunkStream.split(captured.snapshot(), chunkBytes, this::push);
+      }
+    }
+
+    /** Called within {@link Snapshot#writeTo}, which can only be suspended by blocking its thread. */
+    private void push(Bytes chunk, boolean last) {
+      if (last) {
+        after(offer(chunk, true), stored -> onStored());
+      } else {
+        host.runtime().join(offer(chunk, false));
+      }
+    }
+
+    private void pull(InputStream content) throws IOException {
+      resources.push(content);
+      pullChunk(new PushbackInputStream(content));
+    }
+
+    private void pullChunk(PushbackInputStream content) throws IOException {
+      byte[] buffer = new byte[chunkBytes];
+      Bytes chunk = Bytes.wrap(buffer, 0, content.readNBytes(buffer, 0, chunkBytes));
+      // An empty last chunk would count as stored as soon as the chunk before it is acknowledged.
+      int next = content.read();
+      if (next < 0) {
+        after(offer(chunk, true), stored -> onStored());
+      } else {
+        content.unread(next);
+        after(offer(chunk, false), room -> pullChunk(content));
+      }
+    }
+
+    private CompletableFuture<Void> offer(Bytes chunk, boolean last) {
+      Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_SENT_CHUNK);
+      return transfer.offer(chunk, last);
+    }
+
+    private void onStored() {
+      long nanos = host.now() - startedAt;
+      context.metrics().report(to -> to.onSnapshotSent(send.to(), nanos));
+      Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_SENT);
+      end(new Input.SnapshotSent(send.to(), meta));
+    }
+
+    private void end(Input outcome) {
+      transfer.abort();
+      for (AutoCloseable resource : resources) {
+        try {
+          resource.close();
+        } catch (Exception | Error e) {
+          report(send.to(), e);
+        }
+      }
       active.remove(send.to(), transfer);
+      host.transfers().remove(transfer);
       context.inbox().accept(outcome);
+      context.executors().end();
     }
-  }
-
-  private SnapshotMeta sendSnapshot(SendSnapshot send, SnapshotTransfer transfer)
-      throws IOException {
-    if (send.toWitness()) {
-      return sendMetadata(send, transfer);
-    }
-    boolean isDurable = context.stateMachine() instanceof DurableStateMachine<?>;
-    Optional<SnapshotMeta> stored = isDurable ? Optional.empty() : context.snapshots().latest();
-    if (stored.isPresent() && stored.get().index() >= send.atLeast()) {
-      sendStored(stored.get(), transfer);
-      return stored.get();
-    }
-    return sendCaptured(send, transfer);
-  }
-
-  /** Sends a snapshot without data, which tells a witness where its log starts. */
-  private SnapshotMeta sendMetadata(SendSnapshot send, SnapshotTransfer transfer)
-      throws IOException {
-    SnapshotMeta meta = join(applier.lastAppliedMeta());
-    checkCovers(meta, send);
-    transfer.start(meta);
-    chunksOf(transfer).finish();
-    transfer.awaitStored();
-    return meta;
-  }
-
-  private static void checkCovers(SnapshotMeta meta, SendSnapshot send) {
-    if (meta.index() < send.atLeast()) {
-      throw new SnapshotTransfer.AbortedException(
-          "the peer needs a newer snapshot, but this node has only applied entries up to "
-              + meta.last());
-    }
-  }
-
-  private void sendStored(SnapshotMeta meta, SnapshotTransfer transfer) throws IOException {
-    try (InputStream in = context.snapshots().open(meta)) {
-      transfer.start(meta);
-      ChunkStream chunks = chunksOf(transfer);
-      in.transferTo(chunks);
-      chunks.finish();
-      transfer.awaitStored();
-    }
-  }
-
-  private SnapshotMeta sendCaptured(SendSnapshot send, SnapshotTransfer transfer)
-      throws IOException {
-    GroupApplier.Captured captured = join(applier.capture());
-    try (var snapshot = captured.snapshot()) {
-      checkCovers(captured.meta(), send);
-      transfer.start(captured.meta());
-      ChunkStream chunks = chunksOf(transfer);
-      DataOutputStream sink = new DataOutputStream(chunks);
-      snapshot.writeTo(sink);
-      sink.flush();
-      chunks.finish();
-      transfer.awaitStored();
-    }
-    return captured.meta();
-  }
-
-  private static <T> T join(CompletableFuture<T> captured) {
-    try {
-      return captured.join();
-    } catch (CompletionException e) {
-      throw new SnapshotTransfer.AbortedException("can't capture the state: " + e.getCause());
-    }
-  }
-
-  private ChunkStream chunksOf(SnapshotTransfer transfer) {
-    return new ChunkStream(context.host().config().snapshotChunkBytes(), transfer);
   }
 }

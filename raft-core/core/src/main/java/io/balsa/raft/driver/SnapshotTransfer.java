@@ -1,7 +1,5 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.model.Bytes;
@@ -9,19 +7,21 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.Send.SendSnapshot;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.concurrent.CompletableFuture;
 
 /**
- * The transfer of one snapshot to one peer. Keeps only a small window of unacknowledged chunks in memory. The thread
- * that writes the snapshot blocks while the window is full.
- *
- * <p>Thread-safe: one thread sends, the event loop passes responses, and any thread may abort.
+ * The sliding window of one snapshot's transfer to one peer. Never blocks: the producer of the chunks offers one, and
+ * continues when the returned future completes. The futures complete under a lock, so continuations must be
+ * asynchronous. Thread-safe.
  */
-final class SnapshotTransfer implements ChunkStream.Sink {
+final class SnapshotTransfer {
   private static final int WINDOW_CHUNKS = 4;
+  private static final String OBSOLETE =
+      "the peer rejected the snapshot, or the snapshot is obsolete";
 
   /** The number of consecutive timeouts after which the transfer is aborted. Any response resets the count. */
   static final int TIMEOUTS_MAX = 10;
@@ -30,15 +30,28 @@ final class SnapshotTransfer implements ChunkStream.Sink {
   private final NodeId peer;
   private final long term;
   private final long id;
-  private final PeerSender peerSender;
-  private final Timing timing;
+  private final HostContext host;
+  private final CompletableFuture<Void> admission = new CompletableFuture<>();
   private final Deque<InstallSnapshotRequest> unacknowledged = new ArrayDeque<>();
 
   private SnapshotMeta meta = SnapshotMeta.NONE;
-  private boolean started;
+  private State state = State.WITHOUT_SNAPSHOT;
   private long offset;
   private long responses;
-  private boolean aborted;
+
+  /** The future for which the producer waits. */
+  private CompletableFuture<Void> progress = admission;
+
+  private RaftRuntime.Timer timer = () -> {};
+
+  private enum State {
+    WITHOUT_SNAPSHOT,
+    /** The next chunk is being read, or waits for the rate limit. */
+    SENDING,
+    /** The window is full, or contains the last chunk. */
+    AWAITING_PEER,
+    ABORTED
+  }
 
   /** Thrown if the transfer was aborted. The core decides whether to start another transfer. */
   static final class AbortedException extends RuntimeException {
@@ -49,59 +62,92 @@ final class SnapshotTransfer implements ChunkStream.Sink {
     }
   }
 
-  /**
-   * Determines how fast a host sends snapshots, and how long it waits for responses.
-   *
-   * @param clock the clock of the rate limiter
-   * @param timeoutNanos the time without a response after which unacknowledged chunks are resent
-   */
-  record Timing(SnapshotRateLimiter rateLimiter, LongSupplier clock, long timeoutNanos) {}
-
-  SnapshotTransfer(
-      PeerSender peerSender, Timing timing, GroupId group, SendSnapshot send, long id) {
+  SnapshotTransfer(HostContext host, GroupId group, SendSnapshot send, long id) {
     this.group = group;
     this.peer = send.to();
     this.term = send.term();
     this.id = id;
-    this.peerSender = peerSender;
-    this.timing = timing;
+    this.host = host;
   }
 
   long term() {
     return term;
   }
 
+  NodeId peer() {
+    return peer;
+  }
+
+  /** Returns the future that {@link TransferLimits} completes. It fails if the transfer is aborted first. */
+  CompletableFuture<Void> admission() {
+    return admission;
+  }
+
   /**
-   * Sets the snapshot to which the following chunks belong. Called only on the sending thread.
+   * Sets the snapshot to which the following chunks belong.
    *
    * @throws AbortedException if the transfer was aborted, for example because this node has lost leadership
    */
   synchronized void start(SnapshotMeta newMeta) {
     checkNotAborted();
     meta = newMeta;
-    started = true;
+    state = State.SENDING;
   }
 
-  /** Sends a chunk as soon as the rate limiter and the window allow it. Blocks. Called only on the sending thread. */
-  @Override
-  public void accept(Bytes chunk, boolean last) {
-    Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_SENT_CHUNK); // outside the lock
-    send(chunk, last);
-  }
-
-  private synchronized void send(Bytes chunk, boolean last) {
-    awaitTime(timing.rateLimiter().reserve(chunk.size()));
-    awaitInFlightBelow(WINDOW_CHUNKS);
+  /**
+   * Sends a chunk as soon as the rate limit allows it. The future completes when the window has room for the next chunk
+   * or, after the last one, when the peer has stored the snapshot. It can fail with an {@link AbortedException}.
+   *
+   * @throws AbortedException if the transfer was aborted before
+   */
+  synchronized CompletableFuture<Void> offer(Bytes chunk, boolean last) {
+    checkNotAborted();
     InstallSnapshotRequest request =
         new InstallSnapshotRequest(term, meta, id, offset, chunk, last);
     offset += chunk.size();
-    unacknowledged.add(request);
-    peerSender.send(peer, group, request);
+    progress = new CompletableFuture<>();
+    long delayNanos = host.transfers().rate().reserve(chunk.size()) - host.now();
+    if (delayNanos > 0) {
+      timer = host.timers().schedule(Duration.ofNanos(delayNanos), () -> send(request));
+    } else {
+      send(request);
+    }
+    return progress;
   }
 
-  /** Blocks until the peer has stored the whole snapshot. Called only on the sending thread. */
-  synchronized void awaitStored() {
-    awaitInFlightBelow(1);
+  private synchronized void send(InstallSnapshotRequest request) {
+    if (state != State.ABORTED) {
+      unacknowledged.add(request);
+      checkWindow(0);
+      host.peerSender().send(peer, group, request);
+    }
+  }
+
+  /** Lets the producer continue, or waits for a response after this number of consecutive timeouts. */
+  private void checkWindow(int timeouts) {
+    timer.cancel();
+    InstallSnapshotRequest newest = unacknowledged.peekLast();
+    if (newest == null || (!newest.last() && unacknowledged.size() < WINDOW_CHUNKS)) {
+      state = State.SENDING;
+      progress.complete(null);
+    } else {
+      state = State.AWAITING_PEER;
+      long responsesBefore = responses;
+      Duration timeout = Duration.ofNanos(host.config().electionTimeoutNanos());
+      timer = host.timers().schedule(timeout, () -> onTimeout(responsesBefore, timeouts + 1));
+    }
+  }
+
+  private synchronized void onTimeout(long responsesBefore, int timeouts) {
+    if (state != State.AWAITING_PEER || responses != responsesBefore) {
+      return; // The timer was cancelled too late.
+    }
+    if (timeouts > TIMEOUTS_MAX) {
+      abort(peer + " doesn't respond");
+    } else {
+      checkWindow(timeouts);
+      unacknowledged.forEach(request -> host.peerSender().send(peer, group, request));
+    }
   }
 
   /** Processes a response of the peer. Called only on the event loop. */
@@ -117,82 +163,42 @@ final class SnapshotTransfer implements ChunkStream.Sink {
     while (!unacknowledged.isEmpty() && endOf(unacknowledged.getFirst()) <= response.nextOffset()) {
       unacknowledged.removeFirst();
     }
-    notifyAll();
+    if (state == State.AWAITING_PEER) {
+      checkWindow(0);
+    }
   }
 
   /** Aborts the transfer if it has no snapshot yet. Called on the event loop when this node has lost leadership. */
   synchronized void abortUnlessStarted() {
-    if (!started) {
+    if (state == State.WITHOUT_SNAPSHOT) {
       abort();
     }
   }
 
   /** Aborts the transfer if its snapshot ends before this index. Called only on the event loop. */
   synchronized void abortUnlessCovers(long index) {
-    if (started && meta.index() < index) {
+    if (state != State.WITHOUT_SNAPSHOT && meta.index() < index) {
       abort();
     }
   }
 
-  /** Aborts the transfer. Thread-safe. */
-  synchronized void abort() {
-    aborted = true;
-    notifyAll();
+  void abort() {
+    abort(OBSOLETE);
+  }
+
+  private synchronized void abort(String reason) {
+    state = State.ABORTED;
+    timer.cancel();
+    progress.completeExceptionally(new AbortedException(reason));
   }
 
   private static long endOf(InstallSnapshotRequest request) {
     return request.offset() + request.chunk().size();
   }
 
-  private void awaitTime(long sendAt) {
-    long leftNanos = sendAt - timing.clock().getAsLong();
-    while (leftNanos > 0) {
-      checkNotAborted();
-      waitMillis(TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
-      leftNanos = sendAt - timing.clock().getAsLong();
-    }
-  }
-
-  private void awaitInFlightBelow(int chunks) {
-    int timeouts = 0;
-    while (unacknowledged.size() >= chunks) {
-      long responsesBefore = responses;
-      awaitResponse();
-      timeouts = responses == responsesBefore ? timeouts + 1 : 0;
-      if (timeouts > TIMEOUTS_MAX) {
-        throw new AbortedException(peer + " doesn't respond");
-      }
-      if (timeouts > 0) {
-        unacknowledged.forEach(request -> peerSender.send(peer, group, request));
-      }
-    }
-    checkNotAborted();
-  }
-
-  private void awaitResponse() {
-    long responsesBefore = responses;
-    long deadline = System.nanoTime() + timing.timeoutNanos();
-    long leftMillis = TimeUnit.NANOSECONDS.toMillis(timing.timeoutNanos());
-    while (responses == responsesBefore && leftMillis > 0) {
-      checkNotAborted();
-      waitMillis(leftMillis);
-      leftMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-    }
-    checkNotAborted();
-  }
-
-  private void waitMillis(long millis) {
-    try {
-      wait(millis);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new AbortedException("interrupted");
-    }
-  }
-
   private void checkNotAborted() {
-    if (aborted) {
-      throw new AbortedException("the peer rejected the snapshot, or the snapshot is obsolete");
+    if (state == State.ABORTED) {
+      throw new AbortedException(OBSOLETE);
     }
   }
 }

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Warns if user code blocks a thread of the host: within a second if the thread waits, and after five seconds if it is
- * running, because a busy machine can be the only cause of a short delay. Runs on the {@link Watchdog}.
+ * running, because a busy machine can be the only cause of a short delay. Runs on the host's timer lane.
  */
 final class StallDetector {
   private static final Logger log = LoggerFactory.getLogger(StallDetector.class);
@@ -27,7 +27,7 @@ final class StallDetector {
 
   private final NodeId self;
   private final Supplier<List<Worker>> workers;
-  private long checkedNanos = System.nanoTime();
+  private long checkedNanos;
 
   static final class Worker {
     private final Activity activity;
@@ -63,14 +63,16 @@ final class StallDetector {
     this.workers = workers;
   }
 
-  void startOn(Watchdog watchdog) {
-    watchdog.every(
-        Duration.ofMillis(INTERVAL_MILLIS),
-        () -> {
-          long elapsedNanos = System.nanoTime() - checkedNanos;
-          checkedNanos += elapsedNanos;
-          check(TimeUnit.NANOSECONDS.toMillis(elapsedNanos));
-        });
+  void startOn(HostContext host) {
+    checkedNanos = host.now();
+    host.timers()
+        .repeat(
+            Duration.ofMillis(INTERVAL_MILLIS),
+            () -> {
+              long elapsedNanos = host.now() - checkedNanos;
+              checkedNanos += elapsedNanos;
+              check(TimeUnit.NANOSECONDS.toMillis(elapsedNanos));
+            });
   }
 
   /** Checks all threads once, if the time since the last check is normal. */

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,7 @@ final class StatusListeners {
   private final Executor threads;
   private final List<Subscription> subscriptions = new ArrayList<>();
 
-  /** @param threads the pool that calls the listeners; see {@link HostExecutors#listeners} */
+  /** @param threads the pool that calls the listeners; see {@link HostContext#listeners} */
   StatusListeners(String name, Executor threads) {
     this.name = name;
     this.threads = threads;
@@ -77,12 +76,8 @@ final class StatusListeners {
       pending.add(status);
       if (pending.size() > PENDING_MAX) {
         pending.remove();
-        return;
-      }
-      try {
+      } else {
         calls.add(this::notifyListener);
-      } catch (RejectedExecutionException e) {
-        pending.clear(); // the host has stopped
       }
     }
 

@@ -2,6 +2,8 @@ package io.balsa.raft.memory;
 
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +25,21 @@ public final class MemoryNetwork {
   private final Map<NodeId, MemoryTransport> started = new ConcurrentHashMap<>();
   private final Set<Link> cuts = ConcurrentHashMap.newKeySet();
 
-  public MemoryNetwork() {}
+  private final RaftRuntime runtime;
+
+  /** Creates a network that delivers messages on daemon threads, which end when they are idle. */
+  public MemoryNetwork() {
+    this(new ThreadRuntime());
+  }
+
+  /** Creates a network that delivers messages on lanes of this runtime. */
+  public MemoryNetwork(RaftRuntime runtime) {
+    this.runtime = runtime;
+  }
 
   /** Returns a new transport for a host. Only one transport per host can be open at a time. */
   public Transport transport(NodeId self) {
-    return new MemoryTransport(this, self);
+    return new MemoryTransport(this, self, runtime);
   }
 
   /** Drops all messages between two hosts, including those in flight, until {@link #heal}. */

@@ -3,6 +3,7 @@ package io.balsa.raft.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Several threads run the event loop in turns: no two at the same time, and no item or deadline is missed. */
 @Timeout(60)
 final class EventLoopTest {
-  private final long origin = System.nanoTime();
+  private final ThreadRuntime runtime = new ThreadRuntime();
   private final ExecutorService ioThread = Executors.newSingleThreadExecutor();
   private final List<Thread> threads = new ArrayList<>();
 
@@ -35,11 +36,8 @@ final class EventLoopTest {
   private final CountDownLatch deadlineMet = new CountDownLatch(1);
 
   private EventLoop start(Predicate<Runnable> lender) {
-    EventLoop eventLoop =
-        new EventLoop(
-            1 << 20, () -> new NodeStoppedException("over"), this::now, new OneAtATime(), lender);
-    start("balsa-loop", eventLoop);
-    return eventLoop;
+    return new EventLoop(
+        1 << 20, () -> new NodeStoppedException("over"), runtime, new OneAtATime(), lender);
   }
 
   private Thread start(String name, Runnable body) {
@@ -55,6 +53,7 @@ final class EventLoopTest {
       thread.join();
     }
     ioThread.shutdown();
+    runtime.close();
     assertThat(violation.get()).isNull();
   }
 
@@ -72,7 +71,7 @@ final class EventLoopTest {
     for (Thread thread : producers) {
       thread.join();
     }
-    eventLoop.inbox().close();
+    eventLoop.stop().join();
   }
 
   private static void put(EventLoop eventLoop, boolean runsLoop, Phaser completed) {
@@ -87,7 +86,7 @@ final class EventLoopTest {
     }
   }
 
-  /** The loop's own thread sleeps without a deadline when an iteration on another thread sets one. */
+  /** The loop has no timer when an iteration on an I/O thread sets a deadline. */
   @Test
   void deadlineSetByAnotherThreadsIterationIsMet() throws InterruptedException {
     EventLoop eventLoop = start(this::lend);
@@ -101,7 +100,7 @@ final class EventLoopTest {
             });
     set.await();
     deadlineMet.await();
-    eventLoop.inbox().close();
+    eventLoop.stop().join();
   }
 
   @Test
@@ -120,8 +119,7 @@ final class EventLoopTest {
     assertThat(known).isTrue();
     assertThat(eventLoop.isRunningOnCurrentThread()).isFalse();
 
-    eventLoop.inbox().close();
-    threads.get(0).join();
+    eventLoop.stop().join();
     running.set(true); // a further iteration would be reported as a violation
     eventLoop.tryRun();
   }
@@ -155,7 +153,7 @@ final class EventLoopTest {
     CountDownLatch done = new CountDownLatch(1);
     eventLoop.inbox().put(loop -> done.countDown());
     done.await();
-    eventLoop.inbox().close();
+    eventLoop.stop().join();
   }
 
   private boolean lend(Runnable task) {
@@ -164,13 +162,13 @@ final class EventLoopTest {
   }
 
   private long now() {
-    return System.nanoTime() - origin;
+    return runtime.nanoTime();
   }
 
   private final class OneAtATime implements EventLoop.Handler {
     @Override
     @SuppressWarnings("NullAway") // the items of this test do not use the handler
-    public boolean run(List<InboxItem> items) {
+    public void run(List<InboxItem> items) {
       if (!running.compareAndSet(false, true)) {
         violation.set("two iterations at the same time");
       }
@@ -181,7 +179,6 @@ final class EventLoopTest {
         deadlineMet.countDown();
       }
       running.set(false);
-      return due || !items.isEmpty();
     }
 
     @Override

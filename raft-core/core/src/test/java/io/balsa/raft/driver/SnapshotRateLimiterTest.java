@@ -3,16 +3,10 @@ package io.balsa.raft.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.protocol.Send;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -48,34 +42,6 @@ final class SnapshotRateLimiterTest {
     for (int i = 0; i < 1_000; i++) {
       assertThat(limiter.reserve(1 << 30)).isEqualTo(clock.get());
     }
-  }
-
-  @Test
-  void abortEndsDelayedTransfer() throws InterruptedException {
-    SnapshotRateLimiter limiter = new SnapshotRateLimiter(1, clock::get);
-    NodeId peer = NodeId.of("n2");
-    SnapshotTransfer transfer =
-        new SnapshotTransfer(
-            new PeerSender(new MemoryNetwork().transport(NodeId.of("n1"))),
-            new SnapshotTransfer.Timing(limiter, clock::get, SECOND),
-            GroupId.DEFAULT,
-            new Send.SendSnapshot(peer, 1, 0, false),
-            1);
-    AtomicReference<Throwable> thrown = new AtomicReference<>();
-    Thread sender =
-        new Thread(
-            () -> {
-              transfer.accept(Bytes.wrap(new byte[3_600]), false);
-              transfer.accept(Bytes.wrap(new byte[1]), true); // has to wait for an hour
-            });
-    sender.setUncaughtExceptionHandler((thread, e) -> thrown.set(e));
-    sender.start();
-    while (sender.getState() != Thread.State.TIMED_WAITING) {
-      Thread.onSpinWait();
-    }
-    transfer.abort();
-    sender.join();
-    assertThat(thrown.get()).isInstanceOf(SnapshotTransfer.AbortedException.class);
   }
 
   /** The receiver would time out between two chunks. */

@@ -2,19 +2,26 @@ package io.balsa.kv.state.store;
 
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot or backup of a RocksDB store. Its files are hard links in a checkpoint directory. They are streamed one after
@@ -62,14 +69,68 @@ final class RocksCheckpoint implements Snapshot, StoreBackup {
 
   @Override
   public void writeTo(DataOutputStream sink) throws IOException {
-    List<Part> parts = listParts();
-    sink.writeLong(MAGIC);
-    sink.writeInt(parts.size());
-    for (Part part : parts) {
-      sink.writeUTF(part.name());
-      sink.writeLong(part.bytes());
-      try (InputStream in = part.content().open()) {
-        sink.writeInt(copy(in, sink, part.bytes()));
+    try (InputStream content = new Content(listParts())) {
+      content.transferTo(sink);
+    }
+  }
+
+  @Override
+  public Optional<InputStream> open() throws IOException {
+    return Optional.of(new Content(listParts()));
+  }
+
+  /** Alternates between the files and the fields that separate them. Only the current file is open. */
+  private static final class Content extends InputStream {
+    private final Iterator<Part> parts;
+    private final CRC32C crc = new CRC32C();
+    private InputStream fields;
+    private @Nullable InputStream file;
+
+    Content(List<Part> parts) throws IOException {
+      this.parts = parts.iterator();
+      this.fields = nextFile(ByteBuffer.allocate(12).putLong(MAGIC).putInt(parts.size()));
+    }
+
+    /** Opens the next file, if any. Returns the preceding fields, followed by the file's name and size. */
+    private InputStream nextFile(ByteBuffer preceding) throws IOException {
+      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      DataOutputStream out = new DataOutputStream(bytes);
+      out.write(preceding.array());
+      if (parts.hasNext()) {
+        Part part = parts.next();
+        out.writeUTF(part.name());
+        out.writeLong(part.bytes());
+        crc.reset();
+        file = new CheckedInputStream(part.content().open(), crc);
+      }
+      return new ByteArrayInputStream(bytes.toByteArray());
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = readNBytes(1);
+      return one.length == 0 ? -1 : one[0] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+      if (fields.available() == 0 && file != null) {
+        // The JDK keeps a direct buffer of the size of the largest read for each thread.
+        int count = file.read(into, offset, Math.min(length, CHUNK_BYTES));
+        if (count >= 0) {
+          return count;
+        }
+        close();
+        fields = nextFile(ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()));
+      }
+      return fields.read(into, offset, length);
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (file != null) {
+        file.close();
+        file = null;
       }
     }
   }

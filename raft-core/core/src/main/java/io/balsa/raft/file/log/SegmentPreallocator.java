@@ -12,8 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -41,7 +39,7 @@ final class SegmentPreallocator implements AutoCloseable {
   /** A preallocated file and its temporary name. The file contains zeros or obsolete records. */
   record PreparedFile(Path path, DiskFile file) {}
 
-  /** Creates a preallocator that fills files on the executor. {@link #close} shuts the executor down. */
+  /** Creates a preallocator that fills files on the executor. */
   SegmentPreallocator(Disk disk, Path directory, long segmentBytes, Executor executor) {
     this.disk = disk;
     this.path = directory.resolve("spare.tmp");
@@ -51,13 +49,11 @@ final class SegmentPreallocator implements AutoCloseable {
     this.next = make(segmentBytes);
   }
 
-  static ExecutorService thread() {
-    return Executors.newSingleThreadExecutor(
-        task -> {
-          Thread executor = new Thread(task, "balsa-log-spare");
-          executor.setDaemon(true);
-          return executor;
-        });
+  /** Runs a task on a new thread. Files are filled rarely, and one at a time. */
+  static void onNewThread(Runnable task) {
+    Thread thread = new Thread(task, "balsa-log-spare");
+    thread.setDaemon(true);
+    thread.start();
   }
 
   /** Deletes recycled files: after a restore from a backup, their old records could become valid again. */
@@ -165,9 +161,6 @@ final class SegmentPreallocator implements AutoCloseable {
 
   @Override
   public void close() {
-    if (executor instanceof ExecutorService thread) {
-      thread.shutdown();
-    }
     try {
       for (PreparedFile used : recycled) {
         remove(used);

@@ -89,7 +89,7 @@ public final class SegmentedLog implements LogStore {
    * @throws StorageException if the directory is in use, corrupt, or not a log; the directory is then left unchanged
    */
   public static SegmentedLog on(Disk disk, Path directory, long segmentBytes) {
-    return on(disk, directory, segmentBytes, SegmentPreallocator.thread());
+    return on(disk, directory, segmentBytes, SegmentPreallocator::onNewThread);
   }
 
   /** Like {@link #on(Disk, Path, long)}, but preallocates segments on the given executor. */

@@ -1,0 +1,56 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.RaftRuntime.Pool;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Limits the number and the total rate of a host's outgoing snapshots. Transfers begin in the order of their arrival.
+ * One peer gets at most half of the places, so that a new or slow host can't starve the others. Thread-safe.
+ */
+final class TransferLimits {
+  /** Each running transfer holds a window of chunks, and a capture or an open file. */
+  private static final int RUNNING_MAX = 8;
+
+  private final SnapshotRateLimiter rate;
+  private final Pool pool;
+  private final List<SnapshotTransfer> waiting = new ArrayList<>();
+  private final List<SnapshotTransfer> running = new ArrayList<>();
+
+  TransferLimits(RaftRuntime runtime, long bytesPerSecond) {
+    this.rate = new SnapshotRateLimiter(bytesPerSecond, runtime::nanoTime);
+    this.pool = runtime.pool("balsa-transfer", RUNNING_MAX + 1);
+  }
+
+  SnapshotRateLimiter rate() {
+    return rate;
+  }
+
+  /** Returns the pool for the steps of transfers. It has room for another step even if all running transfers block. */
+  Pool pool() {
+    return pool;
+  }
+
+  synchronized void add(SnapshotTransfer transfer) {
+    waiting.add(transfer);
+    admitNext();
+  }
+
+  synchronized void remove(SnapshotTransfer transfer) {
+    waiting.remove(transfer);
+    running.remove(transfer);
+    admitNext();
+  }
+
+  private void admitNext() {
+    for (int i = 0; i < waiting.size() && running.size() < RUNNING_MAX; i++) {
+      SnapshotTransfer next = waiting.get(i);
+      if (running.stream().filter(it -> it.peer().equals(next.peer())).count() < RUNNING_MAX / 2) {
+        running.add(waiting.remove(i));
+        next.admission().complete(null);
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,285 @@
+package io.balsa.raft.testkit.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The real driver on one thread. A step that blocks would hang these tests. */
+@Timeout(60)
+final class VirtualTimeTest {
+  private static final NodeId A = NodeId.of("a");
+  private static final NodeId B = NodeId.of("b");
+  private static final NodeId C = NodeId.of("c");
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final int BYTES_PER_SECOND = 1_000;
+  private static final int HOUR_OF_BYTES = 3_600 * BYTES_PER_SECOND;
+  private static final RaftConfig CONFIG =
+      RaftConfig.builder()
+          .keepEntries(1)
+          .snapshotChunkBytes(100)
+          .snapshotBytesPerSecond(BYTES_PER_SECOND)
+          .build();
+
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final MemoryNetwork network = new MemoryNetwork(runtime);
+  private final Map<NodeId, RaftHost> hosts = new TreeMap<>();
+
+  /** Counts commands. Its snapshots have the given size. */
+  private static class Machine implements StateMachine<Integer> {
+    final int bytes;
+    int applied;
+    int room = Integer.MAX_VALUE;
+    int restoredBytes = -1;
+
+    Machine(int bytes) {
+      this.bytes = bytes;
+    }
+
+    @Override
+    public Integer apply(EntryId id, Bytes command) {
+      if (applied == room) {
+        throw new StorageException.Retryable("the disk was filled by the test");
+      }
+      return ++applied;
+    }
+
+    @Override
+    public Snapshot capture() {
+      return sink -> sink.write(new byte[bytes]);
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
+      restoredBytes = in.readAllBytes().length;
+    }
+  }
+
+  /** Is captured for each transfer, and offers only a stream. */
+  private static final class Streamed extends Machine implements DurableStateMachine<Integer> {
+    int openCaptures;
+    private EntryId last = EntryId.ZERO;
+
+    Streamed(int bytes) {
+      super(bytes);
+    }
+
+    @Override
+    public Integer apply(EntryId id, Bytes command) {
+      last = id;
+      return super.apply(id, command);
+    }
+
+    @Override
+    public EntryId lastApplied() {
+      return last;
+    }
+
+    @Override
+    public EntryId flush() {
+      return last;
+    }
+
+    @Override
+    public Snapshot capture() {
+      openCaptures++;
+      return new Snapshot() {
+        @Override
+        public void writeTo(DataOutputStream sink) {
+          throw new AssertionError("would occupy a thread");
+        }
+
+        @Override
+        public Optional<InputStream> open() {
+          return Optional.of(new ByteArrayInputStream(new byte[bytes]));
+        }
+
+        @Override
+        public void close() {
+          openCaptures--;
+        }
+      };
+    }
+  }
+
+  @AfterEach
+  void closeHosts() {
+    hosts.values().forEach(RaftHost::close);
+  }
+
+  @Test
+  void createdNodeDoesNothingUntilItIsStarted() {
+    RaftNode<Integer> before = host(A).openGroup(GroupId.of(0), new Machine(0), List.of(A));
+    commit(before, 3);
+    before.close();
+    Machine machine = new Machine(0);
+    RaftNode<Integer> node = host(A).createGroup(GroupId.of(0), machine, Membership.NONE);
+    runtime.advance(MINUTE);
+    assertThat(machine.applied).isZero();
+    assertThat(node.status().lastIndex()).isGreaterThan(3);
+    assertThat(node.propose(Bytes.ofLong(1)))
+        .isCompletedWithValue(new Outcome.Rejected<>(RejectReason.NO_LEADER, Optional.empty()));
+    assertThatThrownBy(() -> runtime.join(node.readBarrier()))
+        .hasCauseInstanceOf(ReadFailedException.class);
+    assertThatThrownBy(() -> runtime.join(node.transferLeadership(B)))
+        .hasCauseInstanceOf(IllegalStateException.class);
+
+    node.start();
+    commit(node, 1);
+    assertThat(machine.applied).isEqualTo(4);
+  }
+
+  @Test
+  void closedNodeDoesNotStart() {
+    RaftNode<Integer> node =
+        host(A).createGroup(GroupId.of(0), new Machine(0), Membership.ofVoters(List.of(A)));
+    node.close();
+    node.start();
+    runtime.advance(MINUTE);
+    assertThat(node.status().leader()).isEmpty();
+    assertThatThrownBy(() -> runtime.join(node.propose(Bytes.ofLong(1))))
+        .hasCauseInstanceOf(NodeStoppedException.class);
+  }
+
+  @Test
+  void slowTransfersDelayNeitherLocalSnapshotsNorTransfersToOtherHosts() {
+    for (int group = 1; group <= 10; group++) {
+      move(compacted(group, new Machine(HOUR_OF_BYTES)), B);
+    }
+    runtime.advance(Duration.ofSeconds(5));
+
+    long start = runtime.nanoTime();
+    Machine small = move(compacted(0, new Machine(8)), C);
+    assertThat(runtime.runUntil(() -> small.restoredBytes == 8, MINUTE)).isTrue();
+    assertThat(Duration.ofNanos(runtime.nanoTime() - start)).isLessThan(Duration.ofSeconds(10));
+  }
+
+  @Test
+  void allWaitingTransfersCompleteWithinTheRateLimit() {
+    List<Integer> sizes =
+        List.of(0, 1, 99, 100, 101, 400, 4_000, 4_000, 4_000, 4_000, 4_000, 4_001);
+    List<RaftNode<Integer>> nodes =
+        IntStream.range(0, sizes.size())
+            .mapToObj(i -> compacted(i, new Streamed(sizes.get(i))))
+            .toList();
+    long start = runtime.nanoTime();
+    List<Machine> copies = nodes.stream().map(node -> move(node, B)).toList();
+    assertThat(
+            runtime.runUntil(
+                () -> copies.stream().allMatch(copy -> copy.restoredBytes >= 0), MINUTE))
+        .isTrue();
+    assertThat(copies).extracting(copy -> copy.restoredBytes).isEqualTo(sizes);
+    assertThat(Duration.ofNanos(runtime.nanoTime() - start).toSeconds()).isBetween(24L, 30L);
+  }
+
+  @Test
+  void closeEndsATransferThatWaitsForTheRateLimit() {
+    Streamed machine = new Streamed(HOUR_OF_BYTES);
+    RaftNode<Integer> node = compacted(0, machine);
+    move(node, B);
+    runtime.advance(MINUTE);
+    assertThat(machine.openCaptures).isOne();
+    long start = runtime.nanoTime();
+    node.close();
+    assertThat(machine.openCaptures).isZero();
+    assertThat(runtime.nanoTime()).isEqualTo(start);
+  }
+
+  @Test
+  void transferToASilentPeerReleasesItsCapture() {
+    Streamed machine = new Streamed(HOUR_OF_BYTES);
+    move(compacted(0, machine), B);
+    runtime.advance(MINUTE);
+    assertThat(machine.openCaptures).isOne();
+    network.isolate(B);
+    runtime.advance(MINUTE);
+    assertThat(machine.openCaptures).isZero();
+  }
+
+  @Test
+  void noQuerySeesABatchThatWaitsForDiskSpace() {
+    Machine machine = new Machine(0);
+    RaftNode<Integer> node = compacted(0, machine);
+    machine.room = machine.applied + 1;
+    var proposals = IntStream.range(0, 3).mapToObj(i -> node.propose(Bytes.ofLong(i))).toList();
+    runtime.runDueTasks();
+    CompletableFuture<Integer> query = node.query(ReadMode.LOCAL, () -> machine.applied);
+    runtime.advance(Duration.ofMillis(500));
+    assertThat(query).isNotDone();
+    machine.room = Integer.MAX_VALUE;
+    assertThat(runtime.join(query)).isEqualTo(13);
+    assertThat(proposals).allMatch(each -> runtime.join(each) instanceof Outcome.Committed);
+  }
+
+  private RaftHost host(NodeId id) {
+    return hosts.computeIfAbsent(
+        id,
+        self ->
+            RaftHost.builder(self)
+                .runtime(runtime)
+                .config(CONFIG)
+                .transport(network.transport(self))
+                .logStore(new MemoryLogStore())
+                .snapshotStore(new MemorySnapshotStore())
+                .start());
+  }
+
+  private void commit(RaftNode<Integer> node, int commands) {
+    node.awaitLeader(MINUTE);
+    for (int i = 0; i < commands; i++) {
+      assertThat(runtime.join(node.propose(Bytes.ofLong(i)))).isInstanceOf(Outcome.Committed.class);
+    }
+  }
+
+  /** Opens a group on the first host, and replaces its first ten commands by a snapshot. */
+  private RaftNode<Integer> compacted(int group, Machine machine) {
+    RaftNode<Integer> node = host(A).openGroup(GroupId.of(group), machine, List.of(A));
+    commit(node, 10);
+    runtime.join(node.takeSnapshot());
+    runtime.runDueTasks();
+    return node;
+  }
+
+  private Machine move(RaftNode<Integer> node, NodeId to) {
+    Machine copy = new Machine(0);
+    host(to).openGroup(node.status().group(), copy, List.of(A));
+    assertThat(runtime.join(node.addMember(to, to.toString())))
+        .isInstanceOf(Outcome.Committed.class);
+    return copy;
+  }
+}
