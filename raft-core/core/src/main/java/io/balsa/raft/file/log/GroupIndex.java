@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** An in-memory index of one group's log: metadata and entry locations. {@link SegmentedLog} synchronizes access. */
-final class GroupIndex {
+public final class GroupIndex {
   private final GroupId group;
   private long incarnation;
   private HardState hardState = HardState.INITIAL;
@@ -30,7 +30,7 @@ final class GroupIndex {
 
   private final TreeMap<Long, MembershipEntry> memberships = new TreeMap<>();
 
-  GroupIndex(GroupId group) {
+  public GroupIndex(GroupId group) {
     this.group = group;
   }
 
@@ -42,19 +42,19 @@ final class GroupIndex {
     return incarnation;
   }
 
-  HardState hardState() {
+  public HardState hardState() {
     return hardState;
   }
 
-  SnapshotMeta base() {
+  public SnapshotMeta base() {
     return base;
   }
 
-  long firstIndex() {
+  public long firstIndex() {
     return base.index() + 1;
   }
 
-  long lastIndex() {
+  public long lastIndex() {
     return base.index() + locations.size();
   }
 
@@ -64,7 +64,7 @@ final class GroupIndex {
   }
 
   /** Returns the oldest segment that contains an entry of the group, or {@link Long#MAX_VALUE}. */
-  long oldestSegment() {
+  public long oldestSegment() {
     return locations.isEmpty() ? Long.MAX_VALUE : EntryLocation.segment(locations.get(0));
   }
 
@@ -72,11 +72,11 @@ final class GroupIndex {
     incarnation = newIncarnation;
   }
 
-  void setHardState(HardState newHardState) {
+  public void setHardState(HardState newHardState) {
     hardState = newHardState;
   }
 
-  void reset(SnapshotMeta newBase) {
+  public void reset(SnapshotMeta newBase) {
     base = newBase;
     locations.clear();
     terms.clear();
@@ -97,7 +97,7 @@ final class GroupIndex {
   }
 
   /** Removes all entries at or after the index of the new entry, and then adds the new entry. */
-  void append(Entry entry, long location) {
+  public void append(Entry entry, long location) {
     Invariant.check(
         base.index() < entry.index() && entry.index() <= lastIndex() + 1,
         "%s: entry %s leaves a gap after %d",
@@ -133,7 +133,7 @@ final class GroupIndex {
     }
   }
 
-  void compact(SnapshotMeta newBase) {
+  public void compact(SnapshotMeta newBase) {
     if (newBase.index() <= base.index()) {
       return;
     }

@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** The format of record bodies: a type, a group, and fields that depend on the type. */
-final class RecordBody {
-  enum Type {
+public final class RecordBody {
+  public enum Type {
     /** Written when a group is opened. Contains the group's new incarnation. */
     OPENED,
     /** A persisted batch: the hard state, the new base if the log was reset, and the entries. */
@@ -36,7 +36,7 @@ final class RecordBody {
   }
 
   /** The size of the type and the group. */
-  static final int GROUP_BYTES = 1 + Long.BYTES;
+  public static final int GROUP_BYTES = 1 + Long.BYTES;
 
   private static final int FIXED_BYTES = 64;
 
@@ -44,7 +44,7 @@ final class RecordBody {
 
   // ---- Upper bounds for the sizes of bodies
 
-  static long sizeOf(PersistBatch batch) {
+  public static long sizeOf(PersistBatch batch) {
     long bytes = FIXED_BYTES + sizeOf(batch.hardState().orElse(HardState.INITIAL));
     if (batch.resetTo().isPresent()) {
       bytes += sizeOf(batch.resetTo().get());
@@ -55,25 +55,25 @@ final class RecordBody {
     return bytes;
   }
 
-  static long sizeOf(HardState hardState) {
+  public static long sizeOf(HardState hardState) {
     return FIXED_BYTES + (long) hardState.votedFor().map(NodeId::value).orElse("").length();
   }
 
-  static long sizeOf(SnapshotMeta meta) {
+  public static long sizeOf(SnapshotMeta meta) {
     return FIXED_BYTES + (long) meta.membership().membership().encode().size();
   }
 
-  static long sizeOfGroupState(GroupIndex group) {
+  public static long sizeOfGroupState(GroupIndex group) {
     return FIXED_BYTES + sizeOf(group.hardState()) + sizeOf(group.base());
   }
 
   // ---- Writing
 
-  static void begin(ByteBuffer out, Type type, GroupId group) {
+  public static void begin(ByteBuffer out, Type type, GroupId group) {
     out.put((byte) type.ordinal()).putLong(group.value());
   }
 
-  static void write(ByteBuffer out, HardState hardState) {
+  public static void write(ByteBuffer out, HardState hardState) {
     out.putLong(hardState.term());
     Bytes votedFor = Bytes.utf8(hardState.votedFor().map(NodeId::value).orElse(""));
     out.put((byte) votedFor.size());
@@ -82,7 +82,7 @@ final class RecordBody {
     write(out, hardState.commitHint());
   }
 
-  static void write(ByteBuffer out, SnapshotMeta meta) {
+  public static void write(ByteBuffer out, SnapshotMeta meta) {
     write(out, meta.last());
     write(out, meta.membership().id());
     Bytes membership = meta.membership().membership().encode();
@@ -90,12 +90,12 @@ final class RecordBody {
     membership.writeTo(out);
   }
 
-  static void write(ByteBuffer out, EntryId id) {
+  public static void write(ByteBuffer out, EntryId id) {
     out.putLong(id.term()).putLong(id.index());
   }
 
   /** Writes all fields of a batch except the entries. The flags tell which optional fields are present. */
-  static void writeBatchHead(ByteBuffer out, PersistBatch batch) {
+  public static void writeBatchHead(ByteBuffer out, PersistBatch batch) {
     begin(out, Type.BATCH, batch.group());
     int flags = (batch.hardState().isPresent() ? 1 : 0) | (batch.resetTo().isPresent() ? 2 : 0);
     out.put((byte) flags);
@@ -105,7 +105,7 @@ final class RecordBody {
     out.putLong(batch.entries().isEmpty() ? 0 : batch.entries().get(0).index());
   }
 
-  static void writeGroupState(ByteBuffer out, GroupIndex group) {
+  public static void writeGroupState(ByteBuffer out, GroupIndex group) {
     begin(out, Type.GROUP_STATE, group.group());
     out.putLong(group.incarnation());
     write(out, group.hardState());

@@ -11,7 +11,7 @@ import java.util.Optional;
  * An operation submitted to a disk: either a batch or a compaction.
  *
  * @param truncates whether the batch replaces existing entries
- * @param endsAt the end position of the operation in the {@link io.balsa.raft.file.log.SimulatedLog}, or 0 if the run
+ * @param endsAt the end position of the operation in the {@link io.balsa.raft.testkit.disk.SimulatedLog}, or 0 if the run
  *     doesn't use such a log
  */
 record DiskOperation(

@@ -1,10 +1,10 @@
 package io.balsa.raft.testkit.simulator;
 
-import io.balsa.raft.file.log.SimulatedLog;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.testkit.disk.SimulatedLog;
 import io.balsa.raft.testkit.invariant.LogImage;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayDeque;

@@ -1,4 +1,4 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.testkit.disk;
 
 import io.balsa.raft.file.disk.DiskFile;
 import java.nio.ByteBuffer;

@@ -1,6 +1,15 @@
-package io.balsa.raft.file.log;
+package io.balsa.raft.testkit.disk;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.log.EntryLayout;
+import io.balsa.raft.file.log.EntryLocation;
+import io.balsa.raft.file.log.EntryReader;
+import io.balsa.raft.file.log.GroupIndex;
+import io.balsa.raft.file.log.LogRecovery;
+import io.balsa.raft.file.log.RecordBody;
+import io.balsa.raft.file.log.RecordFrame;
+import io.balsa.raft.file.log.Segment;
+import io.balsa.raft.file.log.TailMark;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -18,9 +27,6 @@ import java.util.function.Consumer;
 /**
  * The log of one group, written to simulated disk sectors in the file store's format. It runs the file store's own code
  * for records, segments and recovery. Not thread-safe.
- *
- * <p>The simulator in {@code balsa-raft-testkit} uses this class. It can't be there, because it needs the classes of this
- * package, and two modules can't contain the same package.
  */
 public final class SimulatedLog {
   /*
