@@ -1,8 +1,8 @@
 package io.balsa.examples.kubernetes;
 
-import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.proto.AuthEnableRequest;
-import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthGrpc.AuthBlockingStub;
 import io.balsa.kv.proto.AuthRoleAddRequest;
 import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
@@ -13,40 +13,33 @@ import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.UserAddOptions;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.FreePorts;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.List;
 
 /** The users of the store, which are identified by the common names of their certificates. Stateless. */
 final class StoreUsers {
   static final String ROOT = "root";
   static final String API_SERVER = "kube-apiserver";
 
-  private static final long TIMEOUT_SECONDS = 60;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private StoreUsers() {}
 
   /** Enables authentication, unless it is enabled already. The API server can then access only its own keys. */
   static void create(ClusterMember member, SslContext root) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress(FreePorts.HOST, member.clientPort())
-            .sslContext(root)
-            .build();
-    try {
-      AuthBlockingStub auth =
-          AuthGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    List<String> endpoint = List.of(FreePorts.HOST + ":" + member.clientPort());
+    try (StoreClient client = StoreClient.builder(endpoint).tls(root).timeout(TIMEOUT).build()) {
+      AuthBlockingStub auth = client.auth();
       if (auth.authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()) {
         return;
       }
       addUser(auth, ROOT);
       addUser(auth, API_SERVER);
-      grant(auth, prefix("/registry/"));
-      grant(auth, key("compact_rev_key"));
+      grant(auth, KeySpan.ofPrefix("/registry/"));
+      grant(auth, KeySpan.of("compact_rev_key"));
       auth.authEnable(AuthEnableRequest.getDefaultInstance());
-    } finally {
-      channel.shutdownNow();
     }
   }
 
@@ -72,21 +65,16 @@ final class StoreUsers {
     }
   }
 
-  private static void grant(AuthBlockingStub auth, Permission.Builder keys) {
+  private static void grant(AuthBlockingStub auth, KeySpan keys) {
+    Permission.Builder permission =
+        Permission.newBuilder()
+            .setPermType(Permission.Type.READWRITE)
+            .setKey(keys.key())
+            .setRangeEnd(keys.end());
     auth.roleGrantPermission(
         AuthRoleGrantPermissionRequest.newBuilder()
             .setName(API_SERVER)
-            .setPerm(keys.setPermType(Permission.Type.READWRITE))
+            .setPerm(permission)
             .build());
-  }
-
-  private static Permission.Builder key(String key) {
-    return Permission.newBuilder().setKey(ByteString.copyFromUtf8(key));
-  }
-
-  /** @param prefix a prefix that ends in a slash */
-  private static Permission.Builder prefix(String prefix) {
-    String end = prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1);
-    return key(prefix).setRangeEnd(ByteString.copyFromUtf8(end));
   }
 }

@@ -4,7 +4,7 @@ import io.balsa.examples.chaos.checker.FinalState;
 import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.model.Version;
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.HashKVRequest;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;

@@ -1,6 +1,7 @@
 package io.balsa.kv.client;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.Compare.CompareResult;
 import io.balsa.kv.proto.Compare.CompareTarget;

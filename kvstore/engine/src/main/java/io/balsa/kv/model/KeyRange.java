@@ -1,7 +1,8 @@
 package io.balsa.kv.model;
 
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.raft.model.Bytes;
-import java.util.Arrays;
 import java.util.Objects;
 
 /**
@@ -25,22 +26,8 @@ public record KeyRange(Bytes key, Bytes end) {
 
   /** All keys with a prefix; all keys if the prefix is empty. */
   public static KeyRange prefix(Bytes prefix) {
-    return prefix.isEmpty() ? ALL : new KeyRange(prefix, endOfPrefix(prefix));
-  }
-
-  /**
-   * Returns the first key after all keys with a prefix. Increments the last byte that isn't 0xff, and drops all bytes
-   * after this one.
-   */
-  private static Bytes endOfPrefix(Bytes prefix) {
-    byte[] end = prefix.toByteArray();
-    for (int i = end.length - 1; i >= 0; i--) {
-      if (end[i] != (byte) 0xff) {
-        end[i]++;
-        return Bytes.wrap(Arrays.copyOf(end, i + 1));
-      }
-    }
-    return OPEN_END;
+    KeySpan keys = KeySpan.ofPrefix(ByteString.copyFrom(prefix.asByteBuffer()));
+    return new KeyRange(Bytes.wrap(keys.key().toByteArray()), Bytes.wrap(keys.end().toByteArray()));
   }
 
   public boolean isSingle() {

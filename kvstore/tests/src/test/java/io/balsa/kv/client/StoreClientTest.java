@@ -3,6 +3,7 @@ package io.balsa.kv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.embedded.EmbeddedStore;
 import io.balsa.kv.proto.AuthEnableRequest;

@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.access;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.ByteText;

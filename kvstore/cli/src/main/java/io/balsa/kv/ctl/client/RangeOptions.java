@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl.client;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import java.util.Optional;

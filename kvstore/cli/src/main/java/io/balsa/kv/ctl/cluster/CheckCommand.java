@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.cluster;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.StopSignal;
 import io.balsa.kv.ctl.output.CtlException;

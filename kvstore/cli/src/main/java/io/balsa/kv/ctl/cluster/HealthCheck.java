@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.cluster;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.Client;

@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl.keys;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.RangeScan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.ByteText;

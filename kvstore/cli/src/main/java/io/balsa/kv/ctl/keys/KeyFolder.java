@@ -1,7 +1,7 @@
 package io.balsa.kv.ctl.keys;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeResponse;

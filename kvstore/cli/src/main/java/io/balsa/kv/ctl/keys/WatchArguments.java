@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.keys;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.ctl.client.RangeOptions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.proto.WatchCreateRequest;

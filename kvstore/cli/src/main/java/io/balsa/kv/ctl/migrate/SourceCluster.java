@@ -1,6 +1,6 @@
 package io.balsa.kv.ctl.migrate;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.maintenance.bbolt.BboltFile;

@@ -1,7 +1,7 @@
 package io.balsa.kv.daemon.discovery;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.model.StartupException;

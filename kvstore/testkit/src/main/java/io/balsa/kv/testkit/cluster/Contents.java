@@ -1,6 +1,6 @@
 package io.balsa.kv.testkit.cluster;
 
-import io.balsa.kv.client.KeySpan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.balsa.kv.client;
+package io.balsa.kv.api;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.DeleteRangeRequest;
