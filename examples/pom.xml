@@ -31,6 +31,22 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <!-- Tests and launchers run kvstore/target/dist, so it must be built first. -->
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-packaging</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
+
   <build>
     <pluginManagement>
       <plugins>

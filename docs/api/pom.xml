@@ -46,6 +46,10 @@
       <artifactId>micrometer-core</artifactId>
       <version>${micrometer.version}</version>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-testkit</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -114,6 +118,12 @@
                   <directory>../../kvstore/server/src/main/java</directory>
                   <includes>
                     <include>io/balsa/kv/embedded/</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>../../kvstore/testkit/src/main/java</directory>
+                  <includes>
+                    <include>io/balsa/kv/testkit/EmbeddedStoreExtension.java</include>
                   </includes>
                 </resource>
               </resources>

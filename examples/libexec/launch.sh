@@ -42,7 +42,7 @@ is_built() {
   stamp=$dist/.built
   [ -e "$stamp" ] || stamp=$jar
   newer=$(cd "$root" && find ./* \
-    -type d \( -name target -o -path './examples/*' ! -path './examples/quickstart*' ! -path "./examples/$module*" \) -prune -o \
+    -type d \( -name target -o -path './examples/*' ! -path "./examples/$module*" \) -prune -o \
     -type f \( -name pom.xml -o -path "*/$sources/*" \) -newer "$jar" -newer "$stamp" -print | head -n 1)
   [ -z "$newer" ]
 }
@@ -99,7 +99,7 @@ build() {
   printf 'Building Balsa. This is necessary only after a change of the source code.\n' >&2
   # Maven finds a java on the PATH itself.
   [ "$java" = "$(command -v java || true)" ] || export JAVA_HOME="$(dirname "$(dirname "$java")")"
-  show_progress "$mvn" -B -f "$root/pom.xml" -pl "kvstore/packaging,examples/$module" -am package "$skip_tests" \
+  show_progress "$mvn" -B -f "$root/pom.xml" -pl "examples/$module" -am package "$skip_tests" \
     -P '!error-prone' -Dspotless.check.skip=true -Denforcer.skip=true -Dexec.skip="$skip_archive" ||
     die "the build failed"
   touch "$dist/.built"

@@ -86,7 +86,11 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <sourcepath>${project.build.sourceDirectory}</sourcepath>
+              <legacyMode>true</legacyMode>
+              <sourceFileIncludes>
+                <sourceFileInclude>io/balsa/kv/api/*.java</sourceFileInclude>
+                <sourceFileInclude>io/balsa/kv/client/*.java</sourceFileInclude>
+              </sourceFileIncludes>
             </configuration>
           </plugin>
         </plugins>

@@ -29,10 +29,6 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-transport-netty</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
       <artifactId>balsa-storage-rocksdb</artifactId>
     </dependency>
     <dependency>
@@ -105,6 +101,25 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <!-- Everything else is internal. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <legacyMode>true</legacyMode>
+              <sourceFileIncludes>
+                <sourceFileInclude>io/balsa/kv/model/StartupException.java</sourceFileInclude>
+                <sourceFileInclude>io/balsa/kv/model/UsageException.java</sourceFileInclude>
+              </sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!--
       Dependencies of the tests. With -Dmaven.test.skip=true Maven neither builds nor downloads them; examples/bin/cluster relies on
       that to build quickly.

@@ -138,6 +138,10 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-transport-netty</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -15,6 +15,10 @@
   <name>Balsa: store, test kit</name>
   <description>The JUnit extension of the store, and clusters on one machine for tests, benchmarks and launchers.</description>
 
+  <properties>
+    <publishing.skip>false</publishing.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -38,4 +42,25 @@
       <scope>provided</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <!-- Everything else is internal. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <legacyMode>true</legacyMode>
+              <sourceFileIncludes>
+                <sourceFileInclude>io/balsa/kv/testkit/EmbeddedStoreExtension.java</sourceFileInclude>
+              </sourceFileIncludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

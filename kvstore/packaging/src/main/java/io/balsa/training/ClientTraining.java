@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Runs the most frequent commands of {@code balsactl}, which also send each kind of call to the members. */
+/** Runs the most frequent commands of {@code balsactl}, one at a time. */
 final class ClientTraining {
   private static final List<String> COMMANDS =
       List.of(
@@ -38,9 +38,6 @@ final class ClientTraining {
   public static void main(String[] endpoints) {
     InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     for (String options : endpoints) {
-      Thread watch = new Thread(() -> run(options, "watch a --prefix --prev-kv --rev=1"));
-      watch.setDaemon(true);
-      watch.start();
       COMMANDS.forEach(command -> run(options, command));
     }
     System.exit(0);

@@ -29,6 +29,9 @@ import org.rocksdb.util.Environment;
  * archive contains the classes of the other program.
  */
 final class MemberTraining {
+  private static final String WATCH =
+      "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"Yg==\",\"start_revision\":1,\"prev_kv\":true}}";
+
   private final Path dir;
   private final LoopbackPorts ports = LoopbackPorts.reserve(Collections.nCopies(7, 0));
 
@@ -72,15 +75,17 @@ final class MemberTraining {
       CompletableFuture.allOf(first.ready(), a.ready(), b.ready()).get(1, TimeUnit.MINUTES);
       String secured =
           "--cacert=%s\n--cert=%s\n--key=%s\n--endpoints=".formatted(chain, chain, key);
-      runClient(
-          balsactl, "--endpoints=" + plain, secured + url("https", 3), secured + url("https", 4));
+      try (InputStream events = openHttp(plain + "/v3/watch", WATCH)) {
+        runClient(
+            balsactl, "--endpoints=" + plain, secured + url("https", 3), secured + url("https", 4));
+      }
     }
     try (KvServer restarted = alone.get()) {
       restarted.ready().get(1, TimeUnit.MINUTES);
-      callHttp(plain + "/health", "");
-      callHttp(plain + "/metrics", "");
-      callHttp(plain + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}");
-      callHttp(plain + "/v3/kv/range", "{\"key\":\"YQ==\"}");
+      openHttp(plain + "/health", "").close();
+      openHttp(plain + "/metrics", "").close();
+      openHttp(plain + "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"YQ==\"}").close();
+      openHttp(plain + "/v3/kv/range", "{\"key\":\"YQ==\"}").close();
     }
   }
 
@@ -109,14 +114,13 @@ final class MemberTraining {
   }
 
   /** Sends a GET request, or a POST request if there is a body. */
-  private static void callHttp(String url, String body) throws IOException {
+  private static InputStream openHttp(String url, String body) throws IOException {
     var connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
     if (!body.isEmpty()) {
       connection.setDoOutput(true);
       connection.getOutputStream().write(body.getBytes(StandardCharsets.UTF_8));
     }
-    connection.getInputStream().readAllBytes();
-    connection.disconnect();
+    return connection.getInputStream();
   }
 
   /** Copies those libraries that the jars contain for this platform. */

@@ -11,7 +11,7 @@ import java.util.function.Function;
 
 /** What the features need from the connections to the other members. Thread-safe; no method blocks. */
 public interface PeerNetwork {
-  /** Sends a request to a member, at most once. Fails with a {@link NoResponseException} if no response arrives. */
+  /** Sends a request to a member, at most once. Fails with a {@link io.balsa.kv.model.NoResponseException} if no response arrives. */
   CompletableFuture<Bytes> request(NodeId member, Bytes request, Duration timeout);
 
   /** Answers the members' requests from now on. A response is cancelled when its member no longer waits. */

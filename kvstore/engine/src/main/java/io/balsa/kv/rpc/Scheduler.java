@@ -106,7 +106,7 @@ public final class Scheduler implements Executor, AutoCloseable {
   /**
    * Runs a short read.
    *
-   * @throws KvException TOO_MANY_REQUESTS if the queue is full, SERVER_STOPPED after {@link #close}
+   * @throws io.balsa.kv.api.KvException TOO_MANY_REQUESTS if the queue is full, SERVER_STOPPED after {@link #close}
    */
   @Override
   public void execute(Runnable read) {
@@ -148,7 +148,7 @@ public final class Scheduler implements Executor, AutoCloseable {
   /**
    * Runs a long read when it is the client's turn.
    *
-   * @throws KvException TOO_MANY_REQUESTS if too many reads of this client wait, SERVER_STOPPED after {@link #close}
+   * @throws io.balsa.kv.api.KvException TOO_MANY_REQUESTS if too many reads of this client wait, SERVER_STOPPED after {@link #close}
    */
   public synchronized void executeLong(ClientId client, LongRead read) {
     long now = runtime.nanoTime();
