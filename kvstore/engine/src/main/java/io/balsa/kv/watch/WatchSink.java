@@ -4,7 +4,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.WatchResponse;
 
 /**
- * The receiver of a stream's responses: a gRPC call or a listener in this process. Only the hub's thread calls a sink.
+ * The receiver of a stream's responses: a client's call or a listener in this process. Only the hub's thread calls a sink.
  * The methods must not block or throw. No method is called after {@link #fail}.
  */
 public interface WatchSink {
