@@ -137,11 +137,6 @@
           <artifactId>balsa-raft-testkit</artifactId>
           <scope>test</scope>
         </dependency>
-        <dependency>
-          <groupId>io.netty</groupId>
-          <artifactId>netty-pkitesting</artifactId>
-          <scope>test</scope>
-        </dependency>
       </dependencies>
     </profile>
   </profiles>

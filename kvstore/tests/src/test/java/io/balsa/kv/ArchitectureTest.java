@@ -9,6 +9,7 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -139,6 +141,42 @@ final class ArchitectureTest {
         .should()
         .dependOnClassesThat(resideInAnyPackage("io.grpc..").and(not(type(Channel.class))))
         .check(CLASSES);
+  }
+
+  @Test
+  void engineDoesNotDependOnTheTransport() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(layers("model", "engine"))
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("io.balsa.raft.transport..", "io.balsa.raft.runtime..")
+        .check(CLASSES);
+  }
+
+  /** Covers calls, constructors and method references. */
+  @Test
+  void engineTakesThreadsTimeAndRandomnessFromItsRuntime() {
+    Pattern forbidden =
+        Pattern.compile(
+            String.join(
+                "|",
+                "\\.Thread\\.(<init>|sleep)",
+                "\\.(Executors|\\w*ThreadPoolExecutor|ForkJoinPool|LockSupport|util\\.Timer)\\.",
+                "\\.(delayedExecutor|orTimeout|completeOnTimeout|parallel\\w*|sleep)\\(",
+                "Async\\((?!.*Executor)", // Without an executor, these methods use the common pool.
+                "\\.System\\.(nanoTime|currentTimeMillis)",
+                "^java\\.time\\.\\w+\\.(now|system\\w*)\\(",
+                "(Random|\\.Date)\\.<init>\\(\\)",
+                "\\.(ThreadLocalRandom\\.|SecureRandom\\.|Math\\.random|UUID\\.randomUUID)",
+                "\\.Runtime\\.maxMemory"));
+    assertThat(
+            CLASSES.stream()
+                .filter(resideInAnyPackage(layers("model", "engine")))
+                .flatMap(type -> type.getAccessesFromSelf().stream())
+                .filter(access -> forbidden.matcher(access.getTarget().getFullName()).find())
+                .map(JavaAccess::getDescription))
+        .isEmpty();
   }
 
   private static String[] layers(String lowest, String highest) {

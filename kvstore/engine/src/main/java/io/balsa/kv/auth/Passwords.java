@@ -17,9 +17,11 @@ import java.util.function.Supplier;
  */
 public final class Passwords {
   private static final int QUEUE_MAX = 1024;
+  private static final int SALT_BYTES = 16;
 
   private static final BCrypt.Version VERSION = BCrypt.Version.VERSION_2A;
 
+  private final RaftRuntime runtime;
   private final int cost;
   private final Pool pool;
 
@@ -28,6 +30,7 @@ public final class Passwords {
 
   /** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
   public Passwords(RaftRuntime runtime, int cost) {
+    this.runtime = runtime;
     this.cost = cost;
     int threadCount = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     this.pool = runtime.pool("kv-password", threadCount);
@@ -43,9 +46,11 @@ public final class Passwords {
   public CompletableFuture<String> hash(String password) {
     return run(
         () -> {
+          byte[] salt = new byte[SALT_BYTES];
+          runtime.secureRandom().nextBytes(salt);
           byte[] hash =
               BCrypt.with(VERSION, LongPasswordStrategies.hashSha512(VERSION))
-                  .hash(cost, password.getBytes(StandardCharsets.UTF_8));
+                  .hash(cost, salt, password.getBytes(StandardCharsets.UTF_8));
           return new String(hash, StandardCharsets.US_ASCII);
         });
   }

@@ -70,9 +70,12 @@ public final class ConsistencyChecker {
 
   /** Compares after each pause, until the member stops. */
   void start(Duration pause) {
+    timers.schedule(pause, () -> compareAndRestart(pause));
+  }
+
+  private void compareAndRestart(Duration pause) {
     var unused =
-        CompletableFuture.completedFuture(null)
-            .thenComposeAsync(paused -> compare(), task -> timers.schedule(pause, task))
+        compare()
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {

@@ -4,6 +4,7 @@ import io.balsa.kv.model.NoResponseException;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -14,12 +15,17 @@ import java.util.function.Function;
 
 /** Passes requests directly to the handlers of the members that share a map. */
 public record LoopbackNetwork(
-    NodeId self, Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers)
+    Lane timers, NodeId self, Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers)
     implements PeerNetwork {
   @Override
   public CompletableFuture<Bytes> request(NodeId member, Bytes request, Duration timeout) {
     var handler = handlers.get(member);
-    return handler != null ? handler.apply(request) : unreachable();
+    if (handler == null) {
+      return CompletableFuture.failedFuture(noResponse(false));
+    }
+    CompletableFuture<Bytes> response = handler.apply(request);
+    timers.schedule(timeout, () -> response.completeExceptionally(noResponse(true)));
+    return response;
   }
 
   @Override
@@ -39,11 +45,10 @@ public record LoopbackNetwork(
 
   @Override
   public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
-    return unreachable();
+    return CompletableFuture.failedFuture(noResponse(false));
   }
 
-  private static CompletableFuture<Bytes> unreachable() {
-    return CompletableFuture.failedFuture(
-        new NoResponseException(new IOException("unreachable"), false));
+  private static NoResponseException noResponse(boolean wasSent) {
+    return new NoResponseException(new IOException("no response"), wasSent);
   }
 }

@@ -14,7 +14,6 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,11 +36,7 @@ public final class MetricsEndpoint implements HttpHandler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    try {
-      threads.execute(() -> exchange.respond(scrape(exchange)));
-    } catch (RejectedExecutionException stopping) {
-      exchange.respond(HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, "stopping\n"));
-    }
+    threads.execute(() -> exchange.respond(scrape(exchange)));
   }
 
   private HttpReply scrape(HttpExchange exchange) {

@@ -112,7 +112,7 @@ class LeaseServiceTest {
                   lessor,
                   state.leases(),
                   () -> state.events().currentRevision(),
-                  new PeerCalls(new LoopbackNetwork(id, handlers)),
+                  new PeerCalls(new LoopbackNetwork(lane, id, handlers)),
                   runtime.random(),
                   reads,
                   limit,

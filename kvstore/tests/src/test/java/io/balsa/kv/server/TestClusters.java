@@ -76,17 +76,23 @@ public final class TestClusters {
 
   /** Starts one process of Balsa from the class path of the tests. */
   public static Cluster balsaProcess(Path dir) {
+    return balsaProcesses(dir, 1, List.of());
+  }
+
+  /** Like {@link #balsaProcess}. Each process sees two processors. */
+  static Cluster balsaProcesses(Path dir, int size, List<String> flags) {
     List<String> java =
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-Xmx512m",
+            "-XX:ActiveProcessorCount=2",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-Dbalsa.log.level=info",
             "-cp",
             System.getProperty("java.class.path"),
             BalsaMain.class.getName());
-    Cluster cluster = processes(java, dir, 1, List.of());
+    Cluster cluster = processes(java, dir, size, flags);
     // A member is healthy a moment before it has published its URLs.
     cluster.await(() -> cluster.logs().contains("ready to serve client requests"));
     return cluster;

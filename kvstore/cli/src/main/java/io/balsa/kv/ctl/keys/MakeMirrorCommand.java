@@ -8,7 +8,6 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
-import io.balsa.kv.model.DaemonThreads;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KVGrpc;
@@ -17,10 +16,11 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.raft.runtime.ThreadRuntime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -121,10 +121,15 @@ public final class MakeMirrorCommand implements Callable<Integer> {
           CtlException.INVALID_ARGUMENTS, "--dest-prefix and --no-dest-prefix exclude each other");
     }
     KVGrpc.KVBlockingStub target = client.storeOf(endpoint()).kv();
-    reportRegularly();
-    KeySpan span = KeySpan.ofPrefix(ByteText.encode(prefix));
-    long next = revision > 1 ? revision : copyKeys(span, target) + 1;
-    follow(span, next, target);
+    try (ThreadRuntime runtime = new ThreadRuntime()) {
+      runtime
+          .lane("report")
+          .repeat(
+              Duration.ofSeconds(REPORT_SECONDS), () -> client.printer().line(copied.toString()));
+      KeySpan span = KeySpan.ofPrefix(ByteText.encode(prefix));
+      long next = revision > 1 ? revision : copyKeys(span, target) + 1;
+      follow(span, next, target);
+    }
     return 0;
   }
 
@@ -143,16 +148,6 @@ public final class MakeMirrorCommand implements Callable<Integer> {
     if (!value.isEmpty()) {
       options.add(name + "=" + value);
     }
-  }
-
-  private void reportRegularly() {
-    var unused =
-        DaemonThreads.scheduler("report")
-            .scheduleAtFixedRate(
-                () -> client.printer().line(copied.toString()),
-                REPORT_SECONDS,
-                REPORT_SECONDS,
-                TimeUnit.SECONDS);
   }
 
   /** Returns the revision of the copied keys. */

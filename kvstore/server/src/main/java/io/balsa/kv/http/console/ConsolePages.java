@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 
 /** Serves the files of the console below {@code /console/}. Thread-safe. */
 public final class ConsolePages implements HttpHandler {
@@ -66,11 +65,7 @@ public final class ConsolePages implements HttpHandler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    try {
-      threads.execute(() -> respond(exchange));
-    } catch (RejectedExecutionException stopping) {
-      exchange.respond(HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, "stopping\n"));
-    }
+    threads.execute(() -> respond(exchange));
   }
 
   private void respond(HttpExchange exchange) {

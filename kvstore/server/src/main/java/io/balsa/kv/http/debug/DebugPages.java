@@ -7,7 +7,6 @@ import io.balsa.kv.http.HttpRoutes;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import javax.management.InstanceNotFoundException;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -32,20 +31,12 @@ public final class DebugPages {
   /** @param threads executor for blocking work */
   public static void addTo(HttpRoutes routes, Executor threads) {
     HttpHandler index = exchange -> exchange.respond(HttpReply.text(HttpResponseStatus.OK, INDEX));
-    HttpHandler dump = exchange -> onThread(threads, exchange, () -> dumpThreads(exchange));
+    HttpHandler dump = exchange -> threads.execute(() -> dumpThreads(exchange));
     routes
         .get("/debug/", new LocalOnly(index))
         .get("/debug/pprof/", new LocalOnly(index))
         .get("/debug/threads", new LocalOnly(dump))
         .get("/debug/jfr", new LocalOnly(new FlightRecorderPage(threads)));
-  }
-
-  static void onThread(Executor threads, HttpExchange exchange, Runnable work) {
-    try {
-      threads.execute(work);
-    } catch (RejectedExecutionException stopping) {
-      exchange.respond(HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, "stopping\n"));
-    }
   }
 
   private static void dumpThreads(HttpExchange exchange) {

@@ -52,7 +52,7 @@ final class FlightRecorderPage implements HttpHandler {
               HttpResponseStatus.NOT_IMPLEMENTED,
               "this Java runtime or native package has no Flight Recorder\n"));
     } else if (isBusy.compareAndSet(false, true)) {
-      DebugPages.onThread(threads, exchange, () -> record(exchange, seconds));
+      threads.execute(() -> record(exchange, seconds));
     } else {
       exchange.respond(
           HttpReply.text(

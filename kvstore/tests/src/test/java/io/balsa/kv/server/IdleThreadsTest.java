@@ -1,0 +1,77 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.client.Lease;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.WatchEvent;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Await;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(180)
+final class IdleThreadsTest {
+  private static final int THREADS_MAX = 14;
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /** In a thread dump, only Java threads have a number. Those of RocksDB are missing. */
+  private static final Pattern JAVA_THREAD = Pattern.compile("(?m)^\"(.*)\" #");
+
+  private static final Pattern OF_JVM =
+      Pattern.compile(
+          "Reference Handler|Finalizer|Signal Dispatcher|Common-Cleaner|C. CompilerThread.*|.* [Tt]hread");
+
+  @Test
+  void memberOnTwoProcessorsKeepsFewThreadsAfterServingCalls(@TempDir Path dir) {
+    try (Cluster cluster = TestClusters.balsaProcesses(dir, 3, List.of("--enable-pprof"))) {
+      for (ClusterMember member : cluster.members()) {
+        StoreClient client = member.client();
+        CompletableFuture<WatchEvent> event = new CompletableFuture<>();
+        client.watch(member.name(), 0, event::complete).join();
+        Lease lease = client.grantLease(Duration.ofMinutes(10)).join();
+        client.renewLease(lease.id()).join();
+        client.put(member.name(), "value", lease).join();
+        client.getPrefix("m").join();
+        event.join();
+        get(member, "/metrics");
+      }
+      for (ClusterMember member : cluster.members()) {
+        if (!Await.holds(PATIENCE, () -> threads(member).size() <= THREADS_MAX)) {
+          assertThat(threads(member)).hasSizeLessThanOrEqualTo(THREADS_MAX);
+        }
+      }
+    }
+  }
+
+  private static List<String> threads(ClusterMember member) {
+    List<String> names =
+        JAVA_THREAD
+            .matcher(get(member, "/debug/threads"))
+            .results()
+            .map(thread -> thread.group(1))
+            .filter(OF_JVM.asMatchPredicate().negate())
+            .toList();
+    assertThat(names).contains("balsa-timer");
+    return names;
+  }
+
+  private static String get(ClusterMember member, String path) {
+    try (InputStream body = member.http(path, PATIENCE).getInputStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
