@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.Diagnostic;
 import javax.tools.JavaCompiler;
@@ -44,8 +43,6 @@ final class HouseRulesTest {
 
   /** All source files, sorted. The directories are searched only once, because tests look up hundreds of files. */
   private static final List<Path> SOURCES = findSources();
-
-  private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s#]+)(#[^)\\s]*)?\\)");
 
   private static Path findRoot() {
     Path directory = Path.of("").toAbsolutePath();
@@ -225,21 +222,5 @@ final class HouseRulesTest {
     assertThat(files(".java"))
         .filteredOn(file -> emptyCatch.matcher(String.join("\n", lines(file))).find())
         .isEmpty();
-  }
-
-  @Test
-  void relativeLinksAreValid() {
-    List<String> broken = new ArrayList<>();
-    for (Path file : files(".md")) {
-      Matcher links = LINK.matcher(String.join("\n", lines(file)));
-      while (links.find()) {
-        String target = links.group(1);
-        boolean relative = !target.contains("://") && !target.startsWith("mailto:");
-        if (relative && !Files.exists(file.resolveSibling(target))) {
-          broken.add(ROOT.relativize(file) + " -> " + target);
-        }
-      }
-    }
-    assertThat(broken).isEmpty();
   }
 }

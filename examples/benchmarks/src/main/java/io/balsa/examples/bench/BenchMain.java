@@ -6,6 +6,7 @@ import io.balsa.examples.bench.kv.FreshCommand;
 import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.log.LogCommand;
 import io.balsa.examples.bench.micro.MicroCommand;
+import io.balsa.examples.bench.publish.PublishCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
 import io.balsa.examples.bench.recovery.RecoveryCommand;
 import io.balsa.examples.bench.recovery.RestoreCommand;
@@ -36,12 +37,13 @@ import picocli.CommandLine.HelpCommand;
       RecoveryCommand.class,
       RestoreCommand.class,
       MicroCommand.class,
+      PublishCommand.class,
       HelpCommand.class
     },
     footer = {
       "",
-      "All commands accept --quick for a short run, and --json FILE for one line per result.",
-      "docs/reference/benchmarks.md explains the figures."
+      "All benchmarks accept --quick for a short run, and --json FILE for one line per result.",
+      "docs/internals/measuring.md explains the figures."
     })
 public final class BenchMain {
   BenchMain() {}

@@ -18,7 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A replicated number. README.md contains the code between the markers. */
+/** A replicated number. docs/library/getting-started.md quotes it. */
 public final class EmbeddingExample {
   private EmbeddingExample() {}
 

@@ -1,4 +1,4 @@
-/** The code that README.md shows, compiled and run. Like an application, it depends only on the library. */
+/** The code that the documents show, compiled and run. Like an application, it depends only on the library. */
 @NullMarked
 package io.balsa.examples.readme;
 

@@ -17,11 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the backup commands quoted in docs/store/backup.md with other ports and directories. */
+/** Runs the commands of README.md and docs/store/backup.md with other ports and directories. */
 @Timeout(240)
 class BackupReadmeProcessIT {
-  private static final String BEGIN = "<!-- example:backup -->\n```\n";
-
   @TempDir private Path dir;
 
   private final Path bin = Trees.repository().resolve("examples/bin");
@@ -34,7 +32,7 @@ class BackupReadmeProcessIT {
   @Test
   void backupIsRestoredToNewCluster() throws Exception {
     int port = freeBasePort();
-    String commands = commands(port);
+    String commands = commands("docs/store/backup.md", "backup", port);
     int restore = commands.indexOf("for n in");
     String before = commands.substring(0, restore);
     String after = commands.substring(restore);
@@ -50,13 +48,41 @@ class BackupReadmeProcessIT {
         .doesNotContain("\"healthy\": false");
   }
 
-  private String commands(int port) throws IOException {
-    String readme = Files.readString(Trees.repository().resolve("docs/store/backup.md"));
-    int begin = readme.indexOf(BEGIN) + BEGIN.length();
-    assertThat(begin).isGreaterThan(BEGIN.length());
+  @Test
+  void writeSurvivesItsMember() throws Exception {
+    assertThat(sh(commands("README.md", "store", freeBasePort()))).contains("greeting\nhello\n");
+  }
+
+  @Test
+  void counterIsReplicatedAndSurvivesARestart() throws Exception {
+    int port = freeBasePort();
+    String program = example("README.md", "counter");
+    for (int node = 0; node < 3; node++) {
+      program = program.replace(":" + (7001 + node), ":" + (port + 10 * node));
+    }
+    Files.writeString(dir.resolve("Counter.java"), program);
+    String run =
+        System.getProperty("java.home")
+            + "/bin/"
+            + example("README.md", "run-counter").replace("kvstore/", bin + "/../../kvstore/");
+
+    assertThat(sh(run + run)).contains("n3 reads 5\n", "n3 reads 10\n");
+  }
+
+  /** Returns the block of code after the marker. */
+  private static String example(String page, String name) throws IOException {
+    String text = Files.readString(Trees.repository().resolve(page));
+    String marker = "<!-- example:" + name + " -->\n```";
+    assertThat(text).contains(marker);
+    int begin = text.indexOf('\n', text.indexOf(marker) + marker.length()) + 1;
+    return text.substring(begin, text.indexOf("```", begin));
+  }
+
+  private String commands(String page, String name, int port) throws IOException {
     String cluster = " --dir=" + dir.resolve("cluster");
-    return readme
-        .substring(begin, readme.indexOf("```", begin))
+    return example(page, name)
+        .replace("cluster kill", "cluster kill" + cluster)
+        .replace("127.0.0.1:2389", "127.0.0.1:" + (port + 10))
         .replace("cluster up", "cluster up --base-port=" + port + cluster)
         .replace("cluster down", "cluster down" + cluster)
         .replace(".balsa/cluster", dir.resolve("cluster").toString())

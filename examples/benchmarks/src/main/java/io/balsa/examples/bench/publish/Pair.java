@@ -1,0 +1,65 @@
+package io.balsa.examples.bench.publish;
+
+import io.balsa.examples.bench.report.Row;
+import java.util.Locale;
+
+/** The results of Balsa and etcd for one case. */
+record Pair(Row balsa, Row etcd) {
+
+  /** A figure that the documents show. */
+  enum Figure {
+    RATE("perSecond", "Operations per second"),
+    CPU("serverMicros", "CPU time per operation in µs"),
+    LATENCY("p99Millis", "99th percentile of the latency in ms"),
+    MEMORY("residentMebibytes", "Memory of three members in MiB"),
+    OUTAGE("medianMillis", "Time without writes in ms");
+
+    final String field;
+    final String title;
+
+    Figure(String field, String title) {
+      this.field = field;
+      this.title = title;
+    }
+  }
+
+  /** Names the case, and any failed calls. */
+  String label() {
+    String workload = balsa.text("workload") + balsa.text("fault");
+    String label =
+        switch (workload) {
+          case "busy" -> "first " + count(balsa, "seconds") + " s: put, 256 clients";
+          case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
+          case "mix" -> "Kubernetes, " + count(balsa, "nodes") + " nodes";
+          case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
+          case "kill" -> "leader killed (SIGKILL)";
+          case "stop" -> "leader stopped (SIGTERM)";
+          default ->
+              workload
+                  + " "
+                  + count(balsa, "valueBytes")
+                  + " B, "
+                  + count(balsa, "clients")
+                  + " in flight";
+        };
+    String errors = count(balsa, "errors") + " and " + count(etcd, "errors");
+    return errors.equals("0 and 0") ? label : label + " (" + errors + " errors)";
+  }
+
+  /** Returns Balsa's figure divided by etcd's; NaN if the case lacks it. */
+  double ratio(Figure figure) {
+    return balsa.ratio(etcd, figure.field);
+  }
+
+  boolean isLoss(Figure figure) {
+    return figure == Figure.RATE ? ratio(figure) < 1 : ratio(figure) > 1;
+  }
+
+  String ratioText(Figure figure) {
+    return String.format(Locale.ROOT, "%.2f ×", ratio(figure));
+  }
+
+  static String count(Row row, String field) {
+    return String.format(Locale.ROOT, "%,.0f", row.figure(field).orElse(0));
+  }
+}

@@ -1,0 +1,49 @@
+package io.balsa.examples.bench.publish;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.examples.bench.publish.Pair.Figure;
+import io.balsa.examples.bench.report.Row;
+import io.balsa.kv.testkit.process.Trees;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The documents show what was measured, including losses and errors. */
+class PagesTest {
+  @Test
+  void pagesAndChartsMatchTheCommittedResults() throws IOException {
+    Map<Path, String> files = new Pages(Trees.repository()).render();
+
+    assertThat(files).hasSize(Figure.values().length + 2);
+    files.forEach(
+        (file, text) ->
+            assertThat(file)
+                .content(UTF_8)
+                .as("%s; rewrite it with examples/bin/bench publish --render-only", file)
+                .isEqualTo(text));
+  }
+
+  @Test
+  void lowerRateAndHigherCostAreLosses() {
+    Row slow = new Row().with("perSecond", 1).with("serverMicros", 30);
+    Row fast = new Row().with("perSecond", 4).with("serverMicros", 10);
+
+    assertThat(new Pair(slow, fast).ratioText(Figure.RATE)).isEqualTo("0.25 ×");
+    assertThat(Figure.values())
+        .filteredOn(new Pair(slow, fast)::isLoss)
+        .containsExactly(Figure.RATE, Figure.CPU);
+    assertThat(Figure.values()).noneMatch(new Pair(fast, slow)::isLoss);
+  }
+
+  @Test
+  void labelShowsFailedCalls() {
+    Row balsa = new Row().with("workload", "watch").with("clients", 100).with("errors", 3);
+
+    assertThat(new Pair(balsa, new Row()).label())
+        .isEqualTo("watch, 100 watchers (3 and 0 errors)");
+  }
+}
