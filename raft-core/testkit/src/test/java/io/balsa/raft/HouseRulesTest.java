@@ -46,22 +46,13 @@ final class HouseRulesTest {
 
   private static Path findRoot() {
     Path directory = Path.of("").toAbsolutePath();
-    while (!isRoot(directory)) {
+    while (!Files.exists(directory.resolve("mvnw"))) {
       directory = directory.getParent();
       if (directory == null) {
-        throw new IllegalStateException("no parent pom above " + Path.of("").toAbsolutePath());
+        throw new IllegalStateException("no mvnw above " + Path.of("").toAbsolutePath());
       }
     }
     return directory;
-  }
-
-  private static boolean isRoot(Path directory) {
-    try {
-      Path pom = directory.resolve("pom.xml");
-      return Files.exists(pom) && Files.readString(pom).contains("<modules>");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Returns all source files with the suffix, sorted. */

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.examples.bench.publish.Pair.Figure;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.Trees;
-import io.balsa.kv.testkit.cluster.ServerProgram;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
