@@ -1,7 +1,6 @@
 package io.balsa.examples.kubernetes;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.balsa.kv.testkit.process.Trees;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,10 +60,6 @@ final class LogErrors {
   }
 
   private static List<String> read(Path log) {
-    try {
-      return Files.readAllLines(log, StandardCharsets.ISO_8859_1);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return Trees.unchecked(() -> Files.readAllLines(log, StandardCharsets.ISO_8859_1));
   }
 }

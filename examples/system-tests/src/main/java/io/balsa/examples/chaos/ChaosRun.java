@@ -30,6 +30,7 @@ import io.balsa.kv.testkit.process.HarnessException;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -189,7 +190,7 @@ final class ChaosRun {
               .flatMap(List::stream)
               .map(Object::toString)
               .toList();
-      HistoryFiles.writeLines(plan.dir(), "chronicle.txt", events);
+      Files.write(plan.dir().resolve("chronicle.txt"), events);
     } catch (IOException e) {
       throw new UncheckedIOException("can't write the history to " + plan.dir(), e);
     }

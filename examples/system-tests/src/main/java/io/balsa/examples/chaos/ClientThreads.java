@@ -6,26 +6,21 @@ import io.balsa.examples.chaos.model.KvRequest;
 import io.balsa.examples.chaos.workload.Client;
 import io.balsa.examples.chaos.workload.Workload;
 import io.balsa.kv.testkit.process.Await;
-import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Repeater;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Runs each client on its own thread until {@link #end} is called. */
 final class ClientThreads {
-  private static final long JOIN_MILLIS = 60_000;
+  private static final Duration STOP_DEADLINE = Duration.ofMinutes(1);
   private static final int BALLAST_BYTES = 180_000;
 
-  private final List<Thread> threads = new ArrayList<>();
-  private final CountDownLatch stop = new CountDownLatch(1);
-
-  /** Unexpected errors of clients. Guarded by this. */
-  private final List<Throwable> errors = new ArrayList<>();
+  private final List<Repeater> threads = new ArrayList<>();
 
   ClientThreads(
       ChaosPlan plan, Workload workload, Recorder recorder, Supplier<List<MemberCalls>> members) {
@@ -35,11 +30,10 @@ final class ClientThreads {
       if (i == 0) {
         writeBallast(client);
       }
-      long pauseMicros = TimeUnit.SECONDS.toMicros(plan.clients()) / plan.rate();
-      Thread thread = new Thread(() -> run(workload, client, pauseMicros), "client-" + i);
-      thread.setDaemon(true);
-      threads.add(thread);
-      thread.start();
+      long meanNanos = TimeUnit.SECONDS.toNanos(plan.clients()) / plan.rate();
+      Supplier<Duration> pause =
+          () -> Duration.ofNanos(client.random().nextLong(2 * meanNanos + 1));
+      threads.add(new Repeater("client-" + i, pause, () -> workload.step(client)));
     }
   }
 
@@ -56,41 +50,9 @@ final class ClientThreads {
     }
   }
 
-  private void run(Workload workload, Client client, long pauseMicros) {
-    try {
-      while (stop.getCount() > 0) {
-        workload.step(client);
-        long pause = client.random().nextLong(2 * pauseMicros + 1);
-        var unused = stop.await(pause, TimeUnit.MICROSECONDS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (RuntimeException | Error e) {
-      synchronized (this) {
-        errors.add(e);
-      }
-    }
-  }
-
-  /** Stops the clients and waits for their last calls. */
+  /** Stops the clients and waits for their last calls. Fails if a client has failed unexpectedly. */
   void end() {
-    stop.countDown();
-    try {
-      for (Thread thread : threads) {
-        thread.join(JOIN_MILLIS);
-        if (thread.isAlive()) {
-          throw new HarnessException(
-              thread.getName() + " didn't stop within " + JOIN_MILLIS / 1000 + " s");
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new HarnessException("interrupted", e);
-    }
-    synchronized (this) {
-      if (!errors.isEmpty()) {
-        throw new HarnessException("a client failed: " + errors.get(0), errors.get(0));
-      }
-    }
+    threads.forEach(Repeater::close);
+    threads.forEach(thread -> thread.stop(STOP_DEADLINE));
   }
 }

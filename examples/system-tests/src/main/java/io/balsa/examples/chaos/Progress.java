@@ -3,10 +3,10 @@ package io.balsa.examples.chaos;
 import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.history.Recorder.Tally;
 import io.balsa.kv.testkit.command.ProgressLine;
+import io.balsa.kv.testkit.process.Repeater;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.Locale;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Prints each fault, and regular summaries. On a terminal, a summary overwrites the previous one. Thread-safe. */
@@ -17,21 +17,20 @@ final class Progress implements AutoCloseable {
   private final PrintWriter out;
   private final boolean terminal;
   private final ProgressLine summary;
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Repeater summaries;
   private volatile @Nullable Recorder recorder;
 
   Progress(PrintWriter out, boolean terminal) {
     this.out = out;
     this.terminal = terminal;
     this.summary = new ProgressLine(out, terminal);
+    Duration period = Duration.ofMillis(terminal ? TERMINAL_MILLIS : FILE_MILLIS);
+    this.summaries = new Repeater("progress", () -> period, this::printSummary);
   }
 
   /** Starts printing summaries. */
   void start(Recorder source) {
     recorder = source;
-    Thread thread = new Thread(this::run, "progress");
-    thread.setDaemon(true);
-    thread.start();
   }
 
   synchronized void log(String message) {
@@ -44,18 +43,8 @@ final class Progress implements AutoCloseable {
 
   @Override
   public void close() {
-    closed.countDown();
+    summaries.close();
     summary.erase();
-  }
-
-  private void run() {
-    try {
-      while (!closed.await(terminal ? TERMINAL_MILLIS : FILE_MILLIS, TimeUnit.MILLISECONDS)) {
-        printSummary();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private synchronized void printSummary() {

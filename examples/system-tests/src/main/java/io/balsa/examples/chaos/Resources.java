@@ -4,14 +4,15 @@ import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Repeater;
+import io.balsa.kv.testkit.process.Startup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** Samples each member's memory, threads and file descriptors every two seconds on its own thread. Linux only. */
 final class Resources implements AutoCloseable {
@@ -20,11 +21,10 @@ final class Resources implements AutoCloseable {
 
   private static final long THREADS_MAX = 250;
   private static final long HANDLES_MAX = 1_500;
-  private static final long PERIOD_SECONDS = 2;
+  private static final Duration PERIOD = Duration.ofSeconds(2);
 
-  private final Cluster cluster;
   private final Map<String, Peak> peaks = new TreeMap<>();
-  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Repeater sampler;
 
   /** The highest sampled values. */
   record Peak(long rssKb, long threads, long handles) {
@@ -37,15 +37,13 @@ final class Resources implements AutoCloseable {
   }
 
   Resources(Cluster cluster) {
-    this.cluster = cluster;
-    Thread thread = new Thread(this::run, "resources");
-    thread.setDaemon(true);
-    thread.start();
+    sampler =
+        new Repeater("resources", () -> PERIOD, () -> cluster.running().forEach(this::update));
   }
 
   @Override
   public void close() {
-    closed.countDown();
+    sampler.stop(Startup.PATIENCE);
   }
 
   synchronized Map<String, Peak> peaks() {
@@ -70,22 +68,8 @@ final class Resources implements AutoCloseable {
     return Verdict.of(findings);
   }
 
-  private void run() {
-    try {
-      while (!closed.await(PERIOD_SECONDS, TimeUnit.SECONDS)) {
-        for (ClusterMember member : cluster.members()) {
-          if (member.isRunning()) {
-            sample(member.process().pid()).ifPresent(peak -> update(member.name(), peak));
-          }
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private synchronized void update(String member, Peak peak) {
-    peaks.merge(member, peak, Peak::max);
+  private synchronized void update(ClusterMember member) {
+    sample(member.process().pid()).ifPresent(peak -> peaks.merge(member.name(), peak, Peak::max));
   }
 
   private static Optional<Peak> sample(long pid) {

@@ -2,17 +2,12 @@ package io.balsa.examples.etcdtests;
 
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 
 /**
  * A Go package that starts the members of a cluster as processes. etcd's integration tests run members in their own
@@ -30,16 +25,7 @@ final class ClusterPackage {
 
   ClusterPackage() {
     for (String name : List.of("cluster.go", "gate.go", "member.go")) {
-      sources.put(name, read("cluster/" + name));
-    }
-  }
-
-  private static String read(String resource) {
-    try (InputStream file =
-        Objects.requireNonNull(ClusterPackage.class.getResourceAsStream(resource), resource)) {
-      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      sources.put(name, Trees.resource(ClusterPackage.class, "cluster/" + name));
     }
   }
 
@@ -58,7 +44,7 @@ final class ClusterPackage {
     Path unfinished = target.resolveSibling(target.getFileName() + ".new");
     Trees.delete(unfinished);
     for (String part : List.of("framework", "integration", "fixtures", "go.mod")) {
-      copy(tests.resolve(part), unfinished.resolve("tests").resolve(part));
+      Trees.copy(tests.resolve(part), unfinished.resolve("tests").resolve(part));
     }
     Path replaced = unfinished.resolve(REPLACED);
     for (String name : REMOVED_SOURCES) {
@@ -67,26 +53,11 @@ final class ClusterPackage {
     for (Map.Entry<String, String> source : sources.entrySet()) {
       Files.writeString(replaced.resolve(source.getKey()), source.getValue());
     }
-    copy(requirements.resolve("go.sum"), unfinished.resolve("go.sum"));
+    Trees.copy(requirements.resolve("go.sum"), unfinished.resolve("go.sum"));
     Files.writeString(
         unfinished.resolve("go.mod"),
         Files.readString(requirements.resolve("go.mod"))
             + "\nreplace %s => ./tests\n".formatted(EtcdModule.TESTS));
     Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  /** Copies a file or a directory without its permissions, because Go's module cache is read-only. */
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> paths = Files.walk(from)) {
-      for (Path path : paths.toList()) {
-        Path copy = to.resolve(from.relativize(path).toString());
-        if (Files.isDirectory(path)) {
-          Files.createDirectories(copy);
-        } else {
-          Files.createDirectories(copy.resolveSibling("."));
-          Files.write(copy, Files.readAllBytes(path));
-        }
-      }
-    }
   }
 }

@@ -148,12 +148,7 @@ final class EtcdModule {
   private void copyFixtures(Path from) throws IOException {
     Path unfinished = cache.resolve("fixtures.new");
     Trees.delete(unfinished);
-    Trees.create(unfinished);
-    try (Stream<Path> files = Files.list(from)) {
-      for (Path file : files.toList()) {
-        Files.write(unfinished.resolve(file.getFileName()), Files.readAllBytes(file));
-      }
-    }
+    Trees.copy(from, unfinished);
     Files.move(unfinished, fixtures(), StandardCopyOption.ATOMIC_MOVE);
   }
 
@@ -167,11 +162,7 @@ final class EtcdModule {
     List<String> command = new ArrayList<>(List.of(arguments));
     command.addAll(command.size() - 1, List.of("-mod=mod", "-o", unfinished.toString()));
     go(module, "can't build " + description, command.toArray(String[]::new));
-    try {
-      Files.move(unfinished, executable, StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    Trees.unchecked(() -> Files.move(unfinished, executable, StandardCopyOption.ATOMIC_MOVE));
   }
 
   /** Runs a command of the toolchain in a module's directory and returns its output. */

@@ -1,12 +1,8 @@
 package io.balsa.examples.etcdtests;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.balsa.kv.testkit.process.Trees;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * The tests that can't succeed with Balsa, with the reason. They are listed in {@code not-applicable.txt}: a reason in
@@ -22,12 +18,7 @@ final class Exclusions {
   }
 
   static Exclusions load() {
-    try (InputStream file =
-        Objects.requireNonNull(Exclusions.class.getResourceAsStream(FILE), FILE)) {
-      return parse(new String(file.readAllBytes(), StandardCharsets.UTF_8));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return parse(Trees.resource(Exclusions.class, FILE));
   }
 
   static Exclusions parse(String text) {

@@ -2,7 +2,6 @@ package io.balsa.examples.etcdtests;
 
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.FreePorts;
-import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -167,22 +166,9 @@ final class TestRunner implements AutoCloseable {
 
   /** Waits until the servers of the previous test have exited. */
   private static void awaitFreePorts() {
-    List<Integer> busy = new ArrayList<>();
-    boolean free =
-        Await.holds(
-            PORT_TIMEOUT,
-            () -> {
-              busy.clear();
-              IntStream.rangeClosed(FIRST_PORT, LAST_PORT)
-                  .filter(port -> !FreePorts.isFree(port))
-                  .forEach(busy::add);
-              return busy.isEmpty();
-            });
-    if (!free) {
-      throw new HarnessException(
-          "port %d is in use: etcd's tests need the ports %d to %d"
-              .formatted(busy.get(0), FIRST_PORT, LAST_PORT));
-    }
+    List<Integer> ports = IntStream.rangeClosed(FIRST_PORT, LAST_PORT).boxed().toList();
+    var unused = Await.holds(PORT_TIMEOUT, () -> ports.stream().allMatch(FreePorts::isFree));
+    FreePorts.require(ports, "etcd's tests need the ports " + FIRST_PORT + " to " + LAST_PORT);
   }
 
   /** Deletes the servers' data. */

@@ -1,17 +1,13 @@
 package io.balsa.examples.failover;
 
-import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.File;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 
 /** A program that uses a client library of etcd. Its sources are resources of this package. */
 enum ClientProgram {
@@ -81,22 +77,15 @@ enum ClientProgram {
     }
     Trees.delete(dir);
     Trees.create(dir);
-    try {
-      for (String source : sources) {
-        Trees.create(dir.resolve(source).resolveSibling("."));
-        try (InputStream content = getClass().getResourceAsStream(this + "/" + source)) {
-          Files.copy(Objects.requireNonNull(content, source), dir.resolve(source));
-        }
-      }
-      for (String command : installation) {
-        ProcessBuilder step = new ProcessBuilder(words(command, dir)).directory(dir.toFile());
-        step.environment().put("GOWORK", "off");
-        var unused = Programs.run(step, "");
-      }
-      Files.createFile(installed);
-    } catch (IOException e) {
-      throw new HarnessException("can't install " + this + ": " + e, e);
+    for (String source : sources) {
+      Trees.replace(dir.resolve(source), Trees.resource(getClass(), this + "/" + source));
     }
+    for (String command : installation) {
+      ProcessBuilder step = new ProcessBuilder(words(command, dir)).directory(dir.toFile());
+      step.environment().put("GOWORK", "off");
+      var unused = Programs.run(step, "");
+    }
+    Trees.replace(installed, "");
   }
 
   /** Returns the command that starts the installed program, without arguments. */

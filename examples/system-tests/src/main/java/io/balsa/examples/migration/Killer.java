@@ -2,12 +2,12 @@ package io.balsa.examples.migration;
 
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Repeater;
+import io.balsa.kv.testkit.process.Startup;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Kills members of both clusters (SIGKILL), one at a time, and the migrating process. Starts each member again and waits
@@ -20,44 +20,38 @@ final class Killer implements AutoCloseable {
   private final Cluster balsa;
   private final MigrateProcess migrate;
   private final Random random;
-  private final CountDownLatch closed = new CountDownLatch(1);
   private final Map<String, Integer> kills =
       new TreeMap<>(); // accessed by the thread, and after its end
-  private final CompletableFuture<Void> end = new CompletableFuture<>();
+  private final Repeater thread;
 
   Killer(Cluster etcd, Cluster balsa, MigrateProcess migrate, long seed) {
     this.etcd = etcd;
     this.balsa = balsa;
     this.migrate = migrate;
     this.random = new Random(seed);
-    Thread thread = new Thread(this::run, "killer");
-    thread.setDaemon(true);
-    thread.start();
+    this.thread = new Repeater("killer", this::pause, this::killOne);
   }
 
-  private void run() {
-    try {
-      while (!closed.await(random.nextInt(PAUSE_MILLIS_MAX), TimeUnit.MILLISECONDS)) {
-        switch (random.nextInt(3)) {
-          case 0 -> restart(etcd, "etcd");
-          case 1 -> restart(balsa, "balsa");
-          default -> {
-            migrate.kill();
-            kills.merge("balsactl", 1, Integer::sum);
-          }
-        }
+  private Duration pause() {
+    return Duration.ofMillis(random.nextInt(PAUSE_MILLIS_MAX));
+  }
+
+  private void killOne() {
+    switch (random.nextInt(3)) {
+      case 0 -> restart(etcd, "etcd");
+      case 1 -> restart(balsa, "balsa");
+      default -> {
+        migrate.kill();
+        kills.merge("balsactl", 1, Integer::sum);
       }
-      end.complete(null);
-    } catch (InterruptedException | RuntimeException e) {
-      end.completeExceptionally(e);
     }
   }
 
-  private void restart(Cluster cluster, String name) throws InterruptedException {
+  private void restart(Cluster cluster, String name) {
     ClusterMember victim = cluster.members().get(random.nextInt(cluster.members().size()));
     victim.kill();
     kills.merge(name, 1, Integer::sum);
-    boolean unused = closed.await(random.nextInt(PAUSE_MILLIS_MAX), TimeUnit.MILLISECONDS);
+    cluster.runFor(pause());
     victim.launch();
     // The member's health is of no use: etcd is unhealthy once its writes are blocked.
     cluster.await(() -> victim.status().filter(status -> status.getLeader() != 0).isPresent());
@@ -65,13 +59,12 @@ final class Killer implements AutoCloseable {
 
   /** Stops killing, and waits until all members run. Returns the number of kills by program. */
   Map<String, Integer> stop() {
-    close();
-    end.join();
+    thread.stop(Startup.PATIENCE);
     return kills;
   }
 
   @Override
   public void close() {
-    closed.countDown();
+    thread.close();
   }
 }

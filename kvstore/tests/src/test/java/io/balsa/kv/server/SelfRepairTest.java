@@ -20,8 +20,8 @@ import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
-import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.Transport;
@@ -227,7 +227,7 @@ final class SelfRepairTest {
   @Test
   void outdatedDiskIsDetectedByHeartbeatAndRepairedAtNextStart() throws Exception {
     Path earlier = dir.resolve("earlier");
-    TestClusters.copy(cluster.member(DAMAGED).dataDir(), earlier);
+    Trees.copy(cluster.member(DAMAGED).dataDir(), earlier);
     cluster.member(DAMAGED).start();
     put(0, 1, DAMAGED); // the leader now knows that this member has caught up
     cluster.member(DAMAGED).stop();
@@ -247,7 +247,7 @@ final class SelfRepairTest {
 
   @Test
   void damagedCopyDoesNotReplaceTheRunningMember() throws Exception {
-    TestClusters.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
+    Trees.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
     cluster.member(DAMAGED).start();
     assertThatThrownBy(this::repairCopyElsewhere)
         .hasMessageContaining(
@@ -257,7 +257,7 @@ final class SelfRepairTest {
 
   @Test
   void damagedCopyDoesNotReplaceTheStoppedMember() throws Exception {
-    TestClusters.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
+    Trees.copy(cluster.member(DAMAGED).dataDir(), dir.resolve("copy"));
     assertThatThrownBy(this::repairCopyElsewhere)
         .hasMessageContaining(
             "doesn't reach the damaged member at its peer URL "
@@ -285,28 +285,6 @@ final class SelfRepairTest {
     }
   }
 
-  /** The first member of a cluster that has grown has no other member in its flags. */
-  @Test
-  void memberWithoutLogFindsMembersThatWereAddedLater() throws Exception {
-    try (Cluster grown =
-        TestClusters.start(
-            dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
-      ServerConfig firstFlags = grown.member(0).config();
-      try (MemberClient client = new MemberClient(grown, 0)) {
-        for (int i = 1; i < 3; i++) {
-          var unused = client.memberAdd(grown.newMember().peerUrl(), false);
-          grown.member(i).launch(ClusterMember.JOIN);
-          grown.member(i).awaitReady();
-        }
-      }
-      grown.member(0).stop();
-      FileTree.delete(grown.member(0).dataDir().resolve("log"));
-      try (KvServer repaired = KvServer.start(firstFlags)) {
-        repaired.ready().get(30, TimeUnit.SECONDS);
-      }
-    }
-  }
-
   @Test
   void repairWithoutQuorumFailsWithInstructions() throws Exception {
     corruptLog();
@@ -326,7 +304,7 @@ final class SelfRepairTest {
   }
 
   /** Returns a clock that advances by ten seconds with each call. */
-  private static Clock fastClock() {
+  static Clock fastClock() {
     Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
     InstantSource source = () -> now[0] = now[0].plus(Duration.ofSeconds(10));
     return source.withZone(ZoneOffset.UTC);
@@ -357,31 +335,6 @@ final class SelfRepairTest {
     }
     corruptLog();
     assertThat(startupFailure()).isInstanceOf(RemovedException.class);
-  }
-
-  /** The founder has lost its disk, and its flags have created an empty cluster with the same id. */
-  @Test
-  void memberWithTheOnlyCopyIsNotDeclaredRemoved() throws Exception {
-    try (Cluster grown =
-        TestClusters.start(
-            dir.resolve("grown"), 1, "--heartbeat-interval=50", "--election-timeout=500")) {
-      ServerConfig firstFlags = grown.member(0).config();
-      try (MemberClient client = new MemberClient(grown, 0)) {
-        var unused = client.memberAdd(grown.newMember().peerUrl(), false);
-      }
-      grown.member(1).launch(ClusterMember.JOIN);
-      grown.member(1).awaitReady();
-      grown.member(1).stop();
-      grown.member(0).stop();
-      FileTree.delete(grown.member(0).dataDir());
-      try (KvServer empty = KvServer.start(firstFlags)) {
-        empty.ready().get(30, TimeUnit.SECONDS);
-        SelfRepair repair = new SelfRepair(grown.member(1).config(), fastClock());
-        assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
-            .hasMessageContaining("doesn't know this member");
-      }
-      assertThat(grown.member(1).dataDir().resolve("removed")).doesNotExist();
-    }
   }
 
   @Test

@@ -10,13 +10,11 @@ import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /** The settings of the clusters in these tests. Members are called m0, m1 … */
 public final class TestClusters {
@@ -119,24 +117,12 @@ public final class TestClusters {
   /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */
   static void cutPower(Cluster cluster) throws IOException {
     for (ClusterMember member : cluster.allMembers()) {
-      copy(member.dataDir(), member.dir().resolve("crashed"));
+      Trees.copy(member.dataDir(), member.dir().resolve("crashed"));
     }
     cluster.stopAll();
     for (ClusterMember member : cluster.allMembers()) {
       Trees.delete(member.dataDir());
       Files.move(member.dir().resolve("crashed"), member.dataDir());
-    }
-  }
-
-  /** Copies a directory, without the files that disappear meanwhile. */
-  static void copy(Path from, Path to) throws IOException {
-    try {
-      Files.copy(from, to);
-    } catch (NoSuchFileException renamed) {
-      return;
-    }
-    for (String name : Objects.requireNonNullElse(from.toFile().list(), new String[0])) {
-      copy(from.resolve(name), to.resolve(name));
     }
   }
 }

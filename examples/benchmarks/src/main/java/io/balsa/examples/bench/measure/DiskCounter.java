@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.measure;
 
+import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,16 +26,13 @@ public final class DiskCounter {
       if (!Files.exists(account)) {
         return OptionalLong.empty(); // an in-memory or remote file system
       }
-      int failed = new ProcessBuilder("sync").inheritIO().start().waitFor();
+      int failed = Await.result(new ProcessBuilder("sync").inheritIO().start()::waitFor);
       String[] counts = Files.readString(account).strip().split("\\s+", -1);
       return failed == 0
           ? OptionalLong.of(Long.parseLong(counts[SECTORS_WRITTEN]) * SECTOR_BYTES)
           : OptionalLong.empty();
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
       return OptionalLong.empty(); // The report omits the figure.
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return OptionalLong.empty();
     }
   }
 }

@@ -6,8 +6,8 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.MutualTls;
 import io.balsa.kv.testkit.cluster.Routing;
 import io.balsa.kv.testkit.cluster.ServerProgram;
-import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.LogTail;
+import io.balsa.kv.testkit.process.Repeater;
 import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
@@ -18,9 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Starts the members of a chaos run, renews their certificates, and records exits that no fault explains. Thread-safe. */
@@ -36,13 +33,13 @@ public final class Supervisor implements AutoCloseable {
   /** The number of members that faults may add at run time. */
   private static final int SPARE_MEMBERS = 2;
 
-  private static final long RENEWAL_SECONDS = 4;
+  private static final Duration RENEWAL_PERIOD = Duration.ofSeconds(4);
 
   /** The exit codes after an orderly stop, SIGKILL and SIGTERM. */
   private static final Set<Integer> STOPPED = Set.of(0, 137, 143);
 
   private final Cluster cluster;
-  private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
+  private final Repeater renewals;
 
   /** The initial members keep this flag when the membership changes. */
   private final String initialCluster;
@@ -80,9 +77,7 @@ public final class Supervisor implements AutoCloseable {
     cluster = builder.build();
     cluster.members().stream().skip(size).forEach(cluster::exclude);
     initialCluster = "--initial-cluster=" + cluster.initialCluster();
-    var unused =
-        renewals.scheduleWithFixedDelay(
-            this::renewCertificates, RENEWAL_SECONDS, RENEWAL_SECONDS, TimeUnit.SECONDS);
+    renewals = new Repeater("certificates", () -> RENEWAL_PERIOD, this::renewCertificates);
   }
 
   private void renewCertificates() {
@@ -168,8 +163,7 @@ public final class Supervisor implements AutoCloseable {
   /** Kills the members, and waits until no more files are written. */
   @Override
   public void close() {
-    renewals.shutdown();
     cluster.close();
-    Await.until("no certificate is being renewed", Startup.PATIENCE, renewals::isTerminated);
+    renewals.stop(Startup.PATIENCE);
   }
 }

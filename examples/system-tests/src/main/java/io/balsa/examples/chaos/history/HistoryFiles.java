@@ -3,7 +3,6 @@ package io.balsa.examples.chaos.history;
 import io.balsa.raft.testkit.checker.Event;
 import io.balsa.raft.testkit.checker.HistoryFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,10 +20,6 @@ public final class HistoryFiles {
     List<Event> events = events(operations, false);
     HistoryFile.write(dir.resolve(name + ".edn"), events);
     HistoryFile.write(dir.resolve(name + ".jsonl"), events);
-  }
-
-  public static void writeLines(Path dir, String name, List<String> lines) throws IOException {
-    Files.write(dir.resolve(name), lines);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.balsa.examples.chaos.watch;
 
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.kv.testkit.process.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,19 +76,15 @@ public final class ResumingWatch implements AutoCloseable {
   }
 
   private void run() {
-    try {
-      while (closed.getCount() > 0) {
-        watchOnce();
-        long pauseMillis =
-            ThreadLocalRandom.current().nextLong(PAUSE.toMillis(), pauseMax.toMillis() + 1);
-        closed.await(pauseMillis, TimeUnit.MILLISECONDS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    while (closed.getCount() > 0) {
+      watchOnce();
+      long pauseMillis =
+          ThreadLocalRandom.current().nextLong(PAUSE.toMillis(), pauseMax.toMillis() + 1);
+      Await.opens(closed, Duration.ofMillis(pauseMillis));
     }
   }
 
-  private void watchOnce() throws InterruptedException {
+  private void watchOnce() {
     MemberCalls member = nextMember.get();
     WatchSession session = new WatchSession(member.member().name(), range, next());
     synchronized (this) {

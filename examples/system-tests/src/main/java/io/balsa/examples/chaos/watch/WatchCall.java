@@ -4,11 +4,11 @@ import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.testkit.process.Await;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** The stream of one watch session. Records the responses until the session ends or is closed. Thread-safe. */
@@ -34,8 +34,8 @@ public final class WatchCall implements AutoCloseable {
   }
 
   /** Waits until the member has ended the session. Returns false if that takes longer. */
-  public boolean awaitEnd(Duration timeout) throws InterruptedException {
-    return responses.ended.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  public boolean awaitEnd(Duration timeout) {
+    return Await.opens(responses.ended, timeout);
   }
 
   /** Returns the time of the last response on the given clock. */

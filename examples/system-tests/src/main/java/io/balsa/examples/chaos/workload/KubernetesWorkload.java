@@ -77,7 +77,7 @@ public final class KubernetesWorkload implements Workload {
   }
 
   @Override
-  public void step(Client client) throws InterruptedException {
+  public void step(Client client) {
     if (client.number() % CLIENTS_PER_REFLECTOR != 0) {
       update(client);
       return;
@@ -184,7 +184,7 @@ public final class KubernetesWorkload implements Workload {
   }
 
   /** Watches for a few seconds. The next watch continues on the same or another member. */
-  private void watch(Client client, String prefix, long startRevision) throws InterruptedException {
+  private void watch(Client client, String prefix, long startRevision) {
     MemberCalls member = client.member();
     WatchSession session = new WatchSession(member.member().name(), range(prefix), startRevision);
     Duration time = Duration.ofMillis(client.random().nextInt(WATCH_MILLIS_MAX));
@@ -209,8 +209,6 @@ public final class KubernetesWorkload implements Workload {
       MemberCalls member, WatchSession session, Duration time, LongSupplier clock) {
     try (WatchCall call = WatchCall.open(member, session, clock)) {
       var unused = call.awaitEnd(time);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
     return new Watched(session);
   }

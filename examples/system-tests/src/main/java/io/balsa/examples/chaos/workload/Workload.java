@@ -7,7 +7,7 @@ import java.util.List;
 public interface Workload {
 
   /** Makes one or a few related calls. Blocks until they have completed. */
-  void step(Client client) throws InterruptedException;
+  void step(Client client);
 
   /** Returns the additional watches of this workload. */
   default List<WatchRange> watches() {

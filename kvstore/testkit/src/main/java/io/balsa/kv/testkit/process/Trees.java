@@ -3,12 +3,16 @@ package io.balsa.kv.testkit.process;
 import io.balsa.kv.state.store.FileTree;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Operations on files and directory trees, which throw {@link UncheckedIOException}. Stateless. */
@@ -74,6 +78,32 @@ public final class Trees {
       return channel;
     } catch (IOException e) {
       throw new HarnessException("can't use " + dir + ": " + e, e);
+    }
+  }
+
+  /** Copies a file or a directory without its permissions, and without the files that disappear meanwhile. */
+  public static void copy(Path from, Path to) throws IOException {
+    String[] names = from.toFile().list();
+    if (names != null) {
+      Files.createDirectories(to);
+      for (String name : names) {
+        try {
+          copy(from.resolve(name), to.resolve(name));
+        } catch (NoSuchFileException renamed) {
+          continue;
+        }
+      }
+    } else {
+      Files.write(to, Files.readAllBytes(from));
+    }
+  }
+
+  /** Returns the text of a resource next to the class. */
+  public static String resource(Class<?> owner, String name) {
+    try (InputStream file = Objects.requireNonNull(owner.getResourceAsStream(name), name)) {
+      return new String(file.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
