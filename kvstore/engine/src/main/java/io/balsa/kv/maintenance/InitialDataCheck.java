@@ -15,7 +15,6 @@ import io.balsa.kv.state.history.HashKv;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,15 +36,6 @@ public final class InitialDataCheck {
 
   /** The revision of an empty store. */
   private static final long FIRST_REVISION = 1;
-
-  enum Verdict {
-    /** The data matches, a majority agrees with this member, or too few members responded for a verdict. */
-    PASSED,
-    /** A majority of the voters agrees on data that differs from this member's. */
-    OUTVOTED,
-    /** All voters responded, and no majority agrees. */
-    NO_MAJORITY
-  }
 
   private InitialDataCheck() {}
 
@@ -91,7 +81,7 @@ public final class InitialDataCheck {
             + others.keySet();
     boolean isVoter = voters.stream().anyMatch(voter -> voter.getID() == member.self().value());
     switch (compare(own, isVoter, List.copyOf(others.values()), voters.size())) {
-      case PASSED ->
+      case CONSISTENT ->
           log.info("the comparison found no damage to this member's data; starting: {}", details);
       case OUTVOTED ->
           throw new DataCorruptionException(
@@ -131,18 +121,14 @@ public final class InitialDataCheck {
   }
 
   /** Compares this member's checksum with those of the other voters that responded. */
-  static Verdict compare(HashKv own, boolean isVoter, List<HashKVResponse> others, int voters) {
-    Map<Integer, Integer> votes = new HashMap<>(Map.of(own.hash(), isVoter ? 1 : 0));
-    others.stream()
-        .filter(other -> other.getCompactRevision() == own.compactedRevision())
-        .forEach(other -> votes.merge(other.getHash(), 1, Integer::sum));
-    if (votes.size() == 1 || votes.getOrDefault(own.hash(), 0) * 2 > voters) {
-      return Verdict.PASSED;
-    }
-    if (votes.values().stream().anyMatch(count -> count * 2 > voters)) {
-      return Verdict.OUTVOTED;
-    }
-    int compared = votes.values().stream().mapToInt(Integer::intValue).sum();
-    return compared == voters ? Verdict.NO_MAJORITY : Verdict.PASSED;
+  static StateHashComparison.Verdict compare(
+      HashKv own, boolean isVoter, List<HashKVResponse> others, int voters) {
+    // Checksums are comparable only if the histories were compacted at the same revision.
+    List<Map<Long, Long>> otherHashes =
+        others.stream()
+            .map(other -> Map.of(other.getCompactRevision(), (long) other.getHash()))
+            .toList();
+    Map<Long, Long> ownHash = Map.of(own.compactedRevision(), (long) own.hash());
+    return StateHashComparison.of(new TreeMap<>(ownHash), otherHashes, voters, isVoter).verdict();
   }
 }

@@ -19,6 +19,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -45,7 +46,8 @@ public final class RequestRouter implements AutoCloseable {
   private final MemberId self;
   private final Limits limits;
   private final RetrySchedule retries;
-  private final ProposalCounters proposals;
+  private final LongAdder pending;
+  private final LongAdder failed;
   private final AdmissionControl admission;
 
   /**
@@ -70,7 +72,8 @@ public final class RequestRouter implements AutoCloseable {
     this.self = self;
     this.limits = limits;
     this.retries = new RetrySchedule(runtime);
-    this.proposals = new ProposalCounters();
+    this.pending = new LongAdder();
+    this.failed = new LongAdder();
     this.admission = command -> AdmissionControl.admitted();
   }
 
@@ -81,7 +84,8 @@ public final class RequestRouter implements AutoCloseable {
     this.self = other.self;
     this.limits = other.limits;
     this.retries = other.retries;
-    this.proposals = other.proposals;
+    this.pending = other.pending;
+    this.failed = other.failed;
     this.admission = admission;
   }
 
@@ -127,7 +131,7 @@ public final class RequestRouter implements AutoCloseable {
       return CompletableFuture.failedFuture(refusal.get().exception());
     }
     Proposal<T> proposal = new Proposal<>(encoded, response);
-    proposals.onStart();
+    pending.increment();
     proposal.run();
     return proposal;
   }
@@ -177,8 +181,13 @@ public final class RequestRouter implements AutoCloseable {
     return replica;
   }
 
-  public ProposalCounters proposals() {
-    return proposals;
+  public long pendingProposals() {
+    return pending.sum();
+  }
+
+  /** Returns the number of proposals that failed after all retries, or have an unknown outcome. */
+  public long failedProposals() {
+    return failed.sum();
   }
 
   private static boolean needsNewLeader(RejectReason reason) {
@@ -308,7 +317,7 @@ public final class RequestRouter implements AutoCloseable {
 
     private void onCommitted(KvResult result) {
       Failpoints.at(KvFailpoint.ANSWER_BEFORE);
-      proposals.onCommitted();
+      pending.decrement();
       T value;
       try {
         value = response.apply(result);
@@ -321,7 +330,8 @@ public final class RequestRouter implements AutoCloseable {
 
     @Override
     void fail(Throwable cause) {
-      proposals.onFailed();
+      pending.decrement();
+      failed.increment();
       super.fail(cause);
     }
   }

@@ -192,11 +192,11 @@ public final class MemberMetrics {
     gauge(
         "etcd_server_proposals_pending",
         "Proposals from clients of this member that are in flight.",
-        () -> router.proposals().pending());
+        router::pendingProposals);
     counter(
         "etcd_server_proposals_failed_total",
         "Proposals from clients of this member that failed or have an unknown outcome.",
-        () -> router.proposals().failed());
+        router::failedProposals);
   }
 
   private void addStore(KvStateMachine state, long quotaBytes) {

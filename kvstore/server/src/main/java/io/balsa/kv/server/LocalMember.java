@@ -41,7 +41,6 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -119,7 +118,7 @@ final class LocalMember {
             memory,
             FreeDiskSpace.of(directory.state(), directory.log()),
             new PrefixTraffic(config.metrics().prefixes()),
-            consistencyPause(),
+            config.consistency().pause(),
             new PeerMetrics(peers.transport(), self.member(), registry)::onRoundTrip,
             List.of(new HealthService(), new ReflectionService()));
     this.engine = new Engine(config, parts, resources);
@@ -154,11 +153,6 @@ final class LocalMember {
         new InitialMembersLog(
             self.origin(), config.initialCluster(), config.raft().bootstrapQuorum()));
     return node;
-  }
-
-  private Duration consistencyPause() {
-    Duration pause = components.consistencyCheckInterval();
-    return pause.compareTo(config.consistency().pause()) < 0 ? pause : config.consistency().pause();
   }
 
   private RaftMetrics raftMetrics(DiskMetrics disk) {

@@ -1,6 +1,5 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.maintenance.ConsistencyChecker;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
@@ -9,7 +8,6 @@ import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.RocksStore;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** Creates the components of a member. Tests inject faulty components to verify that the test suite detects bugs. */
 public interface MemberComponents {
@@ -34,11 +32,6 @@ public interface MemberComponents {
 
   default EventSource events(KvStateMachine state) {
     return state.events();
-  }
-
-  /** Returns the time between two comparisons of the members' states. */
-  default Duration consistencyCheckInterval() {
-    return ConsistencyChecker.PAUSE;
   }
 
   /** Returns the replica that handles proposals and reads. */

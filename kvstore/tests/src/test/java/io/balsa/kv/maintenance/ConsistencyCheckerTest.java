@@ -19,7 +19,6 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.raft.model.DataCorruptionException;
 import io.grpc.Channel;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,14 +36,12 @@ final class ConsistencyCheckerTest {
   /** Too long for the version cache, so that each put reads the store, which returns wrong data. */
   private static final String COUNTER = "counter".repeat(50);
 
+  private static final String QUICK = "--corrupt-check-time=50ms";
+
   @TempDir private Path dir;
 
-  private static MemberComponents quick(boolean isFaulty) {
+  private static MemberComponents components(boolean isFaulty) {
     return new MemberComponents() {
-      @Override
-      public Duration consistencyCheckInterval() {
-        return Duration.ofMillis(50);
-      }
 
       @Override
       public OrderedStore store(Path dir, KvStateConfig config) {
@@ -56,9 +53,9 @@ final class ConsistencyCheckerTest {
   @Test
   void outvotedMemberStopsAndIsReplacedAtItsNextStart() throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 3);
-        KvServer faulty = KvServer.start(cluster.member(0).config(), quick(true));
-        KvServer second = KvServer.start(cluster.member(1).config(), quick(false));
-        KvServer third = KvServer.start(cluster.member(2).config(), quick(false))) {
+        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), components(true));
+        KvServer second = KvServer.start(cluster.member(1).config(QUICK), components(false));
+        KvServer third = KvServer.start(cluster.member(2).config(QUICK), components(false))) {
       second.ready().get(30, TimeUnit.SECONDS);
       third.ready().get(30, TimeUnit.SECONDS);
       try (MemberClient client = new MemberClient(cluster, 1)) {
@@ -85,9 +82,9 @@ final class ConsistencyCheckerTest {
   @Test
   void alarmIsRaisedWhileAuthenticationIsEnabled() throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 2);
-        KvServer faulty = KvServer.start(cluster.member(0).config(), quick(true));
+        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), components(true));
         KvServer second =
-            KvServer.start(cluster.member(1).config("--bcrypt-cost=4"), quick(false))) {
+            KvServer.start(cluster.member(1).config("--bcrypt-cost=4", QUICK), components(false))) {
       faulty.ready().get(30, TimeUnit.SECONDS);
       second.ready().get(30, TimeUnit.SECONDS);
       Channel root = new AuthClient(second.channel()).enableAuth().channel();

@@ -58,21 +58,22 @@ final class InitialDataCheckTest {
 
   @Test
   void majorityOfComparableMembersDecides() {
-    assertVerdict(InitialDataCheck.Verdict.PASSED, 3);
-    assertVerdict(InitialDataCheck.Verdict.PASSED, 3, 1, 1);
-    assertVerdict(InitialDataCheck.Verdict.PASSED, 3, 1, 2);
-    assertVerdict(InitialDataCheck.Verdict.OUTVOTED, 3, 2, 2);
-    assertVerdict(InitialDataCheck.Verdict.NO_MAJORITY, 3, 2, 3);
-    assertVerdict(InitialDataCheck.Verdict.NO_MAJORITY, 2, 2);
-    assertVerdict(InitialDataCheck.Verdict.PASSED, 3, 2);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 1, 1);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 1, 2);
+    assertVerdict(StateHashComparison.Verdict.OUTVOTED, 3, 2, 2);
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 3, 2, 3);
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 2, 2);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 2);
     HashKVResponse compacted = HashKVResponse.newBuilder().setHash(2).setCompactRevision(9).build();
     assertThat(
             InitialDataCheck.compare(new HashKv(1, 10, 5), true, List.of(compacted, compacted), 3))
-        .isEqualTo(InitialDataCheck.Verdict.PASSED);
+        .isEqualTo(StateHashComparison.Verdict.CONSISTENT);
   }
 
   /** Compares a voter with the hash 1 with voters that have the given hashes. */
-  private static void assertVerdict(InitialDataCheck.Verdict verdict, int voters, int... hashes) {
+  private static void assertVerdict(
+      StateHashComparison.Verdict verdict, int voters, int... hashes) {
     List<HashKVResponse> others =
         Arrays.stream(hashes)
             .mapToObj(

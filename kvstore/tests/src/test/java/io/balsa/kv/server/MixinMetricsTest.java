@@ -10,7 +10,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,22 +28,18 @@ final class MixinMetricsTest {
   private static final String RTT = "etcd_network_peer_round_trip_time_seconds";
 
   /** Members measure round trips when they compare their states. */
-  private static final MemberComponents FREQUENT_CHECKS =
-      new MemberComponents() {
-        @Override
-        public Duration consistencyCheckInterval() {
-          return Duration.ofMillis(50);
-        }
-      };
+  private static final String FREQUENT_CHECKS = "--corrupt-check-time=50ms";
 
   @Test
   void memberExposesAllMetricsOfEtcdsMixin(@TempDir Path dir) throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 2);
         KvServer first =
             KvServer.start(
-                cluster.member(0).config("--metrics=extensive", "--balsa-prefix-quotas=key=1MiB"),
-                FREQUENT_CHECKS);
-        KvServer second = KvServer.start(cluster.member(1).config(), FREQUENT_CHECKS);
+                cluster
+                    .member(0)
+                    .config(
+                        "--metrics=extensive", "--balsa-prefix-quotas=key=1MiB", FREQUENT_CHECKS));
+        KvServer second = KvServer.start(cluster.member(1).config(FREQUENT_CHECKS));
         MemberClient client = new MemberClient(cluster, 0)) {
       first.ready().get(30, TimeUnit.SECONDS);
       second.ready().get(30, TimeUnit.SECONDS);
