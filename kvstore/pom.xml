@@ -24,4 +24,20 @@
     <module>packaging</module>
     <module>tests</module>
   </modules>
+
+  <build>
+    <plugins>
+      <!-- target/dist belongs to the module packaging, which is built before this one. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>old-dist</id>
+            <phase>none</phase>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
