@@ -1,16 +1,19 @@
 package io.balsa.kv.lease;
 
-import io.balsa.kv.lease.TimerWheel.Timer;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +26,10 @@ final class LeaseExpiryQueue {
     final long id;
     final long ttlSeconds;
     private final long grantIndex;
-    private final Timer<Lease> expiry = Timer.of(this);
-    private final Timer<Lease> checkpoint = Timer.of(this);
+
+    // A time may change only while the lease isn't in the set that is sorted by it.
+    private long deadline;
+    private long checkpointAt;
 
     /** Whether the deadline has passed. An expired lease can't be renewed. */
     boolean isExpired;
@@ -33,13 +38,20 @@ final class LeaseExpiryQueue {
     boolean isCheckpointed;
 
     /** Renewals that arrived after the deadline, and are answered when this incarnation has ended. */
-    final List<CompletableFuture<Void>> lateRenewals = new ArrayList<>();
+    private List<CompletableFuture<Void>> lateRenewals = List.of();
 
     Lease(LeaseRecord record) {
       this.id = record.id();
       this.ttlSeconds = record.grantedTtlSeconds();
       this.grantIndex = record.grantIndex();
       this.isCheckpointed = record.remainingTtlSeconds() > 0;
+    }
+
+    void addLateRenewal(CompletableFuture<Void> renewal) {
+      if (lateRenewals.isEmpty()) {
+        lateRenewals = new ArrayList<>(); // Few leases ever need the memory for a list.
+      }
+      lateRenewals.add(renewal);
     }
 
     /** Names this incarnation in a command. */
@@ -55,8 +67,8 @@ final class LeaseExpiryQueue {
   final long term;
   private final LeaseConfig config;
   private final Map<Long, Lease> leases = new HashMap<>();
-  private final TimerWheel<Lease> deadlines;
-  private final TimerWheel<Lease> checkpoints;
+  private final NavigableSet<Lease> deadlines = sortedBy(lease -> lease.deadline);
+  private final NavigableSet<Lease> checkpoints = sortedBy(lease -> lease.checkpointAt);
   private final Map<Long, Lease> expired = new LinkedHashMap<>();
 
   /** Revoked leases that {@link #promote} must skip, because its list may still contain them. */
@@ -75,9 +87,11 @@ final class LeaseExpiryQueue {
   LeaseExpiryQueue(long term, LeaseConfig config, long now) {
     this.term = term;
     this.config = config;
-    this.deadlines = new TimerWheel<>(now);
-    this.checkpoints = new TimerWheel<>(now);
     this.expiryNotBefore = now;
+  }
+
+  private static NavigableSet<Lease> sortedBy(ToLongFunction<Lease> time) {
+    return new TreeSet<>(Comparator.comparingLong(time).thenComparingLong(lease -> lease.id));
   }
 
   /** Returns whether all leases from earlier terms have been added. */
@@ -105,15 +119,19 @@ final class LeaseExpiryQueue {
   }
 
   private void schedule(Lease lease, long fromMillis, long ttlSeconds) {
+    deadlines.remove(lease);
     // Adds 1 ms, because the clock is truncated to milliseconds and can be almost 1 ms behind.
-    deadlines.schedule(lease.expiry, fromMillis + ttlSeconds * 1000 + 1);
+    lease.deadline = fromMillis + ttlSeconds * 1000 + 1;
+    deadlines.add(lease);
     scheduleCheckpoint(lease, fromMillis);
   }
 
   void scheduleCheckpoint(Lease lease, long now) {
     long interval = config.checkpointInterval().toMillis();
     if (lease.ttlSeconds * 1000 > interval) {
-      checkpoints.schedule(lease.checkpoint, now + interval);
+      checkpoints.remove(lease);
+      lease.checkpointAt = now + interval;
+      checkpoints.add(lease);
     }
   }
 
@@ -122,7 +140,7 @@ final class LeaseExpiryQueue {
    * Otherwise, the log could contain a new checkpoint after the command that clears the old one.
    */
   void cancelCheckpoint(Lease lease) {
-    checkpoints.cancel(lease.checkpoint);
+    checkpoints.remove(lease);
   }
 
   @Nullable Lease get(long id) {
@@ -134,19 +152,19 @@ final class LeaseExpiryQueue {
   }
 
   long remainingMillis(Lease lease, long now) {
-    return lease.isExpired ? 0 : lease.expiry.deadline() - now;
+    return lease.isExpired ? 0 : lease.deadline - now;
   }
 
   void expireIfOverdue(Lease lease, long now) {
-    if (!lease.isExpired && lease.expiry.deadline() <= now) {
-      deadlines.cancel(lease.expiry);
+    if (!lease.isExpired && lease.deadline <= now) {
       markExpired(lease);
     }
   }
 
   private void markExpired(Lease lease) {
     lease.isExpired = true;
-    checkpoints.cancel(lease.checkpoint);
+    deadlines.remove(lease);
+    checkpoints.remove(lease);
     expired.put(lease.id, lease);
   }
 
@@ -160,8 +178,8 @@ final class LeaseExpiryQueue {
     if (lease == null) {
       return List.of();
     }
-    deadlines.cancel(lease.expiry);
-    checkpoints.cancel(lease.checkpoint);
+    deadlines.remove(lease);
+    checkpoints.remove(lease);
     return lease.lateRenewals;
   }
 
@@ -170,7 +188,11 @@ final class LeaseExpiryQueue {
    * {@link #remove}, so that a failed revocation is retried.
    */
   List<SeenLease> expiredBatch(long now) {
-    deadlines.expire(now, config.expiryBatchMax(), this::markExpired);
+    deadlines.stream()
+        .takeWhile(lease -> lease.deadline <= now)
+        .limit(config.expiryBatchMax())
+        .toList()
+        .forEach(this::markExpired);
     return expired.values().stream()
         .limit(config.expiryBatchMax())
         .map(lease -> lease.seen(0))
@@ -180,17 +202,20 @@ final class LeaseExpiryQueue {
   /** Returns the checkpoints that are due, and schedules the next checkpoint of each of these leases. */
   List<SeenLease> checkpointBatch(long now) {
     List<SeenLease> batch = new ArrayList<>();
-    checkpoints.expire(
-        now,
-        config.checkpointBatchMax(),
-        lease -> {
-          long remaining = LeaseConfig.ceilSeconds(remainingMillis(lease, now));
-          if (remaining > 0) {
-            lease.isCheckpointed = true;
-            scheduleCheckpoint(lease, now);
-            batch.add(lease.seen(remaining));
-          }
-        });
+    List<Lease> due =
+        checkpoints.stream()
+            .takeWhile(lease -> lease.checkpointAt <= now)
+            .limit(config.checkpointBatchMax())
+            .toList();
+    for (Lease lease : due) {
+      checkpoints.remove(lease);
+      long remaining = LeaseConfig.ceilSeconds(remainingMillis(lease, now));
+      if (remaining > 0) {
+        lease.isCheckpointed = true;
+        scheduleCheckpoint(lease, now);
+        batch.add(lease.seen(remaining));
+      }
+    }
     return batch;
   }
 

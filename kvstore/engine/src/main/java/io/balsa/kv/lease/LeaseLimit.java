@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * different heaps still have the same state. Thread-safe.
  */
 final class LeaseLimit implements ApplyListener {
-  /** The heap size of a lease: 216 bytes in the {@link LeaseExpiryQueue}, and a reserve for the growth of its table. */
+  /** The heap size of a lease: about 224 bytes in the {@link LeaseExpiryQueue}, and a reserve for the growth of its table. */
   static final int LEASE_BYTES = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaseLimit.class);

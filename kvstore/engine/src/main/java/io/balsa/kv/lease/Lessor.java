@@ -233,7 +233,7 @@ public final class Lessor implements ApplyListener {
       queue.expireIfOverdue(lease, now);
       if (lease.isExpired) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        lease.lateRenewals.add(ended);
+        lease.addLateRenewal(ended);
         return ended.thenCompose(done -> renewAsLeader(id, term));
       }
       if (!lease.isCheckpointed) {
