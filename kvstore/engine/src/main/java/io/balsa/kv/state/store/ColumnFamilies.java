@@ -19,8 +19,6 @@ final class ColumnFamilies implements AutoCloseable {
   /** The column family by the first byte of a row's key; an empty key counts as 0. */
   private final ColumnFamilyHandle[] byTable = new ColumnFamilyHandle[TABLES];
 
-  private final int[] idByTable = new int[TABLES];
-
   /** The keys at which a scan moves from one column family to another, in order. */
   private final List<byte[]> boundaries = new ArrayList<>();
 
@@ -32,7 +30,6 @@ final class ColumnFamilies implements AutoCloseable {
     Arrays.fill(byTable, general);
     byTable[settings.appendOnlyTable() & 0xff] = appendOnly;
     for (int table = 0; table < TABLES; table++) {
-      idByTable[table] = byTable[table].getID();
       if (table > 0 && byTable[table] != byTable[table - 1]) {
         boundaries.add(new byte[] {(byte) table});
       }
@@ -48,11 +45,6 @@ final class ColumnFamilies implements AutoCloseable {
 
   ColumnFamilyHandle of(byte[] key) {
     return byTable[table(key)];
-  }
-
-  /** Returns the id of a row's column family, as used in write batches. */
-  int idOf(byte[] key) {
-    return idByTable[table(key)];
   }
 
   ColumnFamilyHandle general() {

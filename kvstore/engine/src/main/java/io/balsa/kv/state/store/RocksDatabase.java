@@ -229,12 +229,8 @@ final class RocksDatabase {
    *     again within a few seconds after disk space has become available
    */
   void write(StoreWrites writes) {
-    boolean rowByRow = SerializedBatch.isTooLarge(writes);
-    try (WriteBatch batch =
-        rowByRow ? new WriteBatch() : new WriteBatch(SerializedBatch.of(writes, columns))) {
-      if (rowByRow) {
-        addRows(batch, writes);
-      }
+    try (WriteBatch batch = new WriteBatch()) {
+      addRows(batch, writes);
       db.write(writeOptions, batch);
     } catch (RocksDBException e) {
       // After a failed flush, RocksDB rejects writes before it changes anything.
