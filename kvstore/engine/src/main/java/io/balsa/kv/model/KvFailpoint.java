@@ -11,7 +11,6 @@ public enum KvFailpoint implements Failpoint {
   STATE_AFTER_FLUSH("the state is flushed; the log is not compacted yet"),
   ANSWER_BEFORE("a client's command is applied; no response is sent yet"),
   COMPACTION_BEFORE_BATCH("before a batch of compacted history is removed"),
-  COMPACTION_BEFORE_PROGRESS("compacted history is removed; the progress isn't recorded yet"),
   COMPACTION_AFTER_BATCH(
       "a batch of compacted history is removed; waiting requests aren't completed yet"),
   COMPACTION_BEFORE_WAKE("a compaction is applied; the background thread isn't woken yet"),

@@ -37,9 +37,8 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
     SEND_QUEUES(1, 4),
     APPLY_BATCH(1, 1),
     WATCH_QUEUE(0, 2),
-    RANGE_CACHE(0, 12),
-    VERSION_CACHE(0, 6),
-    RECENT_EVENTS(0, 2);
+    RANGE_CACHE(0, 14),
+    VERSION_CACHE(0, 6);
 
     private final int commands;
     private final int percent;

@@ -12,7 +12,6 @@ import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.history.HistoryReader;
 import io.balsa.kv.state.history.PublishedState;
-import io.balsa.kv.state.history.RecentEvents;
 import io.balsa.kv.state.history.StateHash;
 import io.balsa.kv.state.history.StatePublisher;
 import io.balsa.kv.state.range.RangeCache;
@@ -80,7 +79,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private RangeCache rangeCache;
 
   private final ApplyListeners listeners = new ApplyListeners();
-  private final RecentEvents recentEvents;
 
   /** The alarms of the published state. Written by the apply thread. */
   private volatile Alarms alarms = Alarms.NONE;
@@ -93,12 +91,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.store = store;
     this.publisher = publisher;
     this.config = config;
-    this.recentEvents = new RecentEvents(config.memory().bytes(Part.RECENT_EVENTS));
     this.hooks = hooks;
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored();
-    this.compactor = new Compactor(store, publisher, recentEvents, config.compaction());
+    this.compactor = new Compactor(store, publisher, config.compaction());
   }
 
   /**
@@ -140,7 +137,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
       versionCache = new VersionCache(config.memory());
-      recentEvents.restartAfter(state.revision());
       publish(snapshot, state, AuthTable.load(snapshot));
     } catch (RuntimeException e) {
       snapshot.close();
@@ -379,7 +375,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       throw e;
     }
     Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);
-    recentEvents.add(writes);
     Span latest = Tables.allLatest();
     rangeCache.onWritten(
         writes.between(latest.fromKey(), latest.toKey(), Direction.UP),

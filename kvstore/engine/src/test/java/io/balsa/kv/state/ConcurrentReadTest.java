@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Concurrent reads while commands are applied, history is removed, a snapshot is restored, and the state is closed. */
 class ConcurrentReadTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(10, 16, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
+      new KvStateConfig(new CompactionConfig(10, Duration.ofNanos(1000)), 1 << 16, 1 << 20)
           .withRangeCache(1 << 14, 2);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 

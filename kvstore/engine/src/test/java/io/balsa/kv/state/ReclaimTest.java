@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Reclaiming the disk space of deleted rows. */
 class ReclaimTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(10_000, 10_000, Duration.ZERO), 64 << 20, 8 << 20);
+      new KvStateConfig(new CompactionConfig(10_000, Duration.ZERO), 64 << 20, 8 << 20);
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   @TempDir Path dir;

@@ -34,7 +34,7 @@ public final class SimulatedKv implements StateMachine<KvResult> {
       KvStateMachine.on(
           new HeapStore(),
           KvStateConfig.DEFAULT.withCompaction(
-              new CompactionConfig(COMPACTED_ROWS, COMPACTED_ROWS, Duration.ZERO)));
+              new CompactionConfig(COMPACTED_ROWS, Duration.ZERO)));
 
   @Override
   public KvResult apply(EntryId id, Bytes command) {

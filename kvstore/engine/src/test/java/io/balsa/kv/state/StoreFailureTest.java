@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 final class StoreFailureTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(1000, 1000, Duration.ZERO), 1 << 16, 1 << 20);
+      new KvStateConfig(new CompactionConfig(1000, Duration.ZERO), 1 << 16, 1 << 20);
 
   private final ManualRuntime runtime = new ManualRuntime(1);
 

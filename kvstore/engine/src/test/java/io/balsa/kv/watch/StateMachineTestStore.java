@@ -39,7 +39,7 @@ import java.util.Set;
  */
 final class StateMachineTestStore implements TestStore {
   private static final KvStateConfig CONFIG =
-      KvStateConfig.DEFAULT.withCompaction(new CompactionConfig(50, 50, Duration.ZERO));
+      KvStateConfig.DEFAULT.withCompaction(new CompactionConfig(50, Duration.ZERO));
 
   private final KvStateMachine leader = KvStateMachine.on(new HeapStore(), CONFIG);
   private final KvStateMachine follower = KvStateMachine.on(new HeapStore(), CONFIG);

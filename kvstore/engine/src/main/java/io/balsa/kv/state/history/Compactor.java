@@ -28,8 +28,7 @@ import java.util.concurrent.CompletableFuture;
 public final class Compactor {
   /*
    * Each event names the version that it superseded. One scan of the history, from the end of the previous scan to the
-   * compacted revision R, therefore finds every removable row. It needs no disk reads if the events
-   * are still in memory:
+   * compacted revision R, therefore finds every removable row:
    *
    *        log:   5 put a     6 put b    7 put a (prev 5)   8 delete b (prev 6)    R = 9     10 put a (prev 7)
    *                 ▲            ▲           │                  │ │
@@ -44,14 +43,10 @@ public final class Compactor {
    * Events are processed in ascending order, so no event is removed before the version that it
    * superseded. After a crash, a repeated scan therefore finds all remaining removable versions.
    * The next compaction scans the events of R again, because it may remove them.
-   *
-   * The removable events of many steps are deleted together, because the store deletes many rows at
-   * once without rewriting the newer history (decision 29).
    */
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final CompactionConfig config;
-  private final RecentEvents recent;
 
   private final RemovalWaiters waiters = new RemovalWaiters();
 
@@ -60,9 +55,6 @@ public final class Compactor {
 
   /** The position at which the scan continues. */
   private HistoryPosition resumeAt = HistoryPosition.NONE;
-
-  /** The events that the scan has found removable, in any order and possibly repeated. */
-  private List<HistoryPosition> removable = new ArrayList<>();
 
   /** The compacted revision at which the current scan ends. */
   private long scanTarget;
@@ -77,10 +69,8 @@ public final class Compactor {
 
   private boolean closed;
 
-  public Compactor(
-      OrderedStore store, StatePublisher publisher, RecentEvents recent, CompactionConfig config) {
+  public Compactor(OrderedStore store, StatePublisher publisher, CompactionConfig config) {
     this.store = store;
-    this.recent = recent;
     this.publisher = publisher;
     this.config = config;
     reload();
@@ -93,7 +83,6 @@ public final class Compactor {
     hashes.clear();
     scanTarget = removedBefore;
     resumeAt = startOf(removedBefore);
-    removable = new ArrayList<>();
     waiters.onRemoved(removedBefore);
   }
 
@@ -109,7 +98,7 @@ public final class Compactor {
   }
 
   /**
-   * Scans one batch of history, and removes history if enough has accumulated. Returns whether there is more to remove.
+   * Removes one batch of history. Returns whether there is more to remove.
    * If {@link #hashAt} was called recently, the first step of a compaction also scans the complete history for its
    * checksum.
    */
@@ -172,9 +161,8 @@ public final class Compactor {
     }
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_BATCH);
     long target = publisher.read(this::scan);
-    if (resumeAt.revision() > target || removable.size() >= config.removalRows()) {
-      removeScanned();
-    }
+    // The published snapshot would keep the deleted rows on disk.
+    publisher.refresh(store::snapshot);
     Failpoints.at(KvFailpoint.COMPACTION_AFTER_BATCH);
     waiters.onRemoved(removedBefore);
     return removedBefore < target;
@@ -184,7 +172,7 @@ public final class Compactor {
     return new HistoryPosition(Math.max(1, revision), 0);
   }
 
-  /** Scans a batch of events. Removes their index rows, and collects the removable events. Returns the target. */
+  /** Scans a batch of events, and deletes the rows that they make removable. Returns the target. */
   private long scan(PublishedState now) {
     OrderedReader rows = now.snapshot();
     if (now.state().compacted() != scanTarget && resumeAt.revision() >= scanTarget) {
@@ -193,35 +181,18 @@ public final class Compactor {
     }
     scanTarget = now.state().compacted();
     int batchRows = config.scanRows();
-    List<EventLink> links =
-        recent
-            .read(resumeAt, scanTarget, batchRows + 1)
-            .orElseGet(() -> readLinks(rows, resumeAt, scanTarget, batchRows + 1));
-    List<EventLink> batch = links.subList(0, Math.min(links.size(), batchRows));
-    removeIndexRows(batch);
-    batch.forEach(this::collectRemovable);
-    resumeAt = links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
-    isFinished = false;
-    return scanTarget;
-  }
-
-  private void removeScanned() {
-    store.deleteAll(
-        removable.stream()
-            .sorted()
-            .distinct()
-            .map(position -> Tables.log(position.revision(), position.sub()))
-            .toList(),
-        () -> publisher.refresh(store::snapshot));
-    removable = new ArrayList<>();
-    Failpoints.at(KvFailpoint.COMPACTION_BEFORE_PROGRESS);
-    long removed = Math.max(removedBefore, resumeAt.revision() - 1);
-    StoreWrites progress = new StoreWrites();
-    progress.put(Tables.HISTORY_REMOVED, encode(removed));
-    store.write(progress);
+    List<EventLink> links = readLinks(rows, resumeAt, scanTarget, batchRows + 1);
+    StoreWrites writes = new StoreWrites();
+    links.stream().limit(batchRows).forEach(event -> addDeletions(event, writes));
+    HistoryPosition next =
+        links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
+    long removed = Math.max(removedBefore, next.revision() - 1);
+    writes.put(Tables.HISTORY_REMOVED, encode(removed));
+    store.write(writes);
+    resumeAt = next;
     removedBefore = removed;
     isFinished = removed >= scanTarget;
-    recent.discardBefore(removed);
+    return scanTarget;
   }
 
   private static List<EventLink> readLinks(
@@ -238,25 +209,17 @@ public final class Compactor {
     return links;
   }
 
-  private void collectRemovable(EventLink event) {
-    if (!event.prev().isNone() && event.prev().revision() < scanTarget) {
-      removable.add(event.prev());
+  private void addDeletions(EventLink event, StoreWrites writes) {
+    HistoryPosition prev = event.prev();
+    HistoryPosition at = event.position();
+    if (!prev.isNone() && prev.revision() < scanTarget) {
+      writes.delete(Tables.log(prev.revision(), prev.sub()));
     }
-    if (event.isDelete() && event.position().revision() < scanTarget) {
-      removable.add(event.position());
+    if (event.isDelete() && at.revision() < scanTarget) {
+      writes.delete(Tables.log(at.revision(), at.sub()));
     }
-  }
-
-  private void removeIndexRows(List<EventLink> events) {
-    StoreWrites writes = new StoreWrites();
-    for (EventLink event : events) {
-      HistoryPosition at = event.position();
-      if (event.indexedKey() != null && at.revision() < scanTarget) {
-        writes.delete(Tables.index(event.indexedKey(), at.revision(), at.sub()));
-      }
-    }
-    if (!writes.isEmpty()) {
-      store.write(writes);
+    if (event.indexedKey() != null && at.revision() < scanTarget) {
+      writes.delete(Tables.index(event.indexedKey(), at.revision(), at.sub()));
     }
   }
 

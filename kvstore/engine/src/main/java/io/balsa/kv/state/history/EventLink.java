@@ -24,9 +24,4 @@ record EventLink(
         event.isIndexed() ? ByteString.copyFrom(event.key().asReadOnlyByteBuffer()) : null;
     return new EventLink(position, event.prev(), event.isDelete(), key);
   }
-
-  /** Returns whether a compaction removes any row because of this event. False for the creation of a key. */
-  boolean causesRemoval() {
-    return !prev.isNone() || isDelete || indexedKey != null;
-  }
 }

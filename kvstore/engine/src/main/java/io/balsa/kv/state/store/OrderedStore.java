@@ -3,7 +3,6 @@ package io.balsa.kv.state.store;
 import io.balsa.raft.spi.Snapshot;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,21 +24,6 @@ public interface OrderedStore extends AutoCloseable {
 
   /** Writes atomically. New snapshots contain the writes immediately; the next {@link #flush} makes them durable. */
   void write(StoreWrites writes);
-
-  /**
-   * Deletes rows of the append-only table, like one {@link #write} of deletions. Unlike such a write, the deletions may
-   * become durable before concurrent writes of other threads. Must be called by one thread at a time.
-   *
-   * @param keys in ascending order, without duplicates
-   * @param renewSnapshots replaces the caller's long-lived snapshots, which would keep the deleted rows on disk. Called
-   *     after the deletion, possibly several times
-   */
-  default void deleteAll(List<byte[]> keys, Runnable renewSnapshots) {
-    StoreWrites deletions = new StoreWrites();
-    keys.forEach(deletions::delete);
-    write(deletions);
-    renewSnapshots.run();
-  }
 
   /** Makes all completed writes durable. */
   void flush();

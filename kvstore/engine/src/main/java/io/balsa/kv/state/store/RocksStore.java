@@ -9,7 +9,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -26,9 +25,6 @@ import org.slf4j.LoggerFactory;
 public final class RocksStore implements OrderedStore {
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
   private static final long CLOSE_TIMEOUT_SECONDS = 10;
-
-  /** Fewer tombstones aren't worth a flush and a file. */
-  private static final int TOMBSTONE_FILE_ROWS_MIN = 1000;
 
   private final StoreDirectory directory;
   private final RocksSettings settings;
@@ -122,27 +118,6 @@ public final class RocksStore implements OrderedStore {
     RocksDatabase active = retainActive();
     try {
       active.write(writes);
-    } finally {
-      active.release();
-    }
-  }
-
-  @Override
-  public void deleteAll(List<byte[]> keys, Runnable renewSnapshots) {
-    if (keys.size() < TOMBSTONE_FILE_ROWS_MIN || !tryWriteTombstoneFile(keys, renewSnapshots)) {
-      OrderedStore.super.deleteAll(keys, renewSnapshots);
-    }
-  }
-
-  private boolean tryWriteTombstoneFile(List<byte[]> keys, Runnable renewSnapshots) {
-    RocksDatabase active = retainActive();
-    try {
-      active.flush(); // The file is durable at once, so all earlier writes must be durable first.
-      new TombstoneFile(active).write(keys, renewSnapshots);
-      return true;
-    } catch (StorageException.Retryable e) {
-      LOG.debug("the disk is full; deleting {} rows in memory", keys.size(), e);
-      return false;
     } finally {
       active.release();
     }

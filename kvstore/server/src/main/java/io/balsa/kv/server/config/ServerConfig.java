@@ -248,9 +248,7 @@ public record ServerConfig(
 
   public KvStateConfig state() {
     return KvStateConfig.of(memory, descriptors.stateFiles())
-        .withCompaction(
-            new CompactionConfig(
-                compactionBatch, CompactionConfig.DEFAULT.removalRows(), compactionPause));
+        .withCompaction(new CompactionConfig(compactionBatch, compactionPause));
   }
 
   @Override

@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The removal of so much history that RocksDB receives the tombstones as a file, which is durable at once. */
+/** The removal of compacted history from RocksDB, in several steps. */
 @Timeout(60)
-final class TombstoneFileTest {
+final class HistoryRemovalTest {
   private static final KvStateConfig CONFIG =
-      new KvStateConfig(new CompactionConfig(700, 1_500, Duration.ZERO), 64 << 20, 8 << 20);
+      new KvStateConfig(new CompactionConfig(700, Duration.ZERO), 64 << 20, 8 << 20);
   private static final int KEYS = 10;
   private static final int WRITES = 4_000;
 
@@ -80,6 +80,7 @@ final class TombstoneFileTest {
     try (KvStateMachine machine = KvStateMachine.open(dir.resolve("live"), CONFIG)) {
       writeAndCompact(machine);
       for (boolean hasMore = true; hasMore; ) {
+        var unused = machine.flush();
         hasMore = machine.compactStep();
         try (KvStateMachine crashed = KvStateMachine.open(copyOfLive(), CONFIG)) {
           if (crashed.lastApplied().index() > 0) {
@@ -91,7 +92,7 @@ final class TombstoneFileTest {
       }
       assertThat(finish(machine)).isEqualTo(expected);
     }
-    assertThat(crashes).as("crashes after the first file").isGreaterThan(2);
+    assertThat(crashes).as("crashes after a flush").isGreaterThan(2);
   }
 
   /** Repeats the copy if a compaction of RocksDB has changed the files meanwhile. */
@@ -121,7 +122,6 @@ final class TombstoneFileTest {
     }
   }
 
-  /** Each file of tombstones is worth so much that RocksDB compacts it at once. */
   @Test
   void sizeLevelsOffWhileKeysAreOverwritten() {
     Random random = new Random(1);
@@ -170,18 +170,6 @@ final class TombstoneFileTest {
         assertThat(finish(machine)).isEqualTo(expectedRows());
         assertThat(rows.get(Tables.log(2, 0))).isNotNull();
       }
-    }
-  }
-
-  /** RocksDB links the file under its final name before it removes the first name. */
-  @Test
-  void leftoverLinkToLiveFileIsNotOverwritten() throws IOException {
-    try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
-      Path live = Files.writeString(dir.resolve("other"), "content");
-      Files.createLink(dir.resolve("db-1/tombstones"), live);
-      writeAndCompact(machine);
-      assertThat(finish(machine)).isEqualTo(expectedRows());
-      assertThat(live).hasContent("content");
     }
   }
 }
