@@ -6,14 +6,17 @@ import io.balsa.kv.state.auth.AuthTable;
 import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.mvcc.MvccWriter;
 import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.spi.RaftRuntime;
 import java.nio.file.Path;
+import java.util.zip.CRC32C;
 
 /**
  * Creates a state directory from the data of another store. The state is incomplete until {@link #finish} returns. Not
@@ -23,32 +26,40 @@ public final class StateImporter implements AutoCloseable {
   /** Events aren't kept in memory, because there are no watchers. */
   private static final long EVENT_BYTES_MAX = -1;
 
-  /** The maximum size of a batch, which becomes a file. */
-  private static final long BATCH_BYTES_MAX = 16 << 20;
+  /** The size at which a batch is written. Small batches die young, and cost the garbage collector little. */
+  private static final long BATCH_BYTES = 512 << 10;
 
   private final RocksStore store;
-  private final ImportedRows rows;
+  private final VersionCache versions;
 
-  private StateImporter(RocksStore store, int batchBytes, RaftRuntime runtime) {
+  /** The checksum of all rows so far. It is the same for every import of the same data. */
+  private final CRC32C checksum = new CRC32C();
+
+  private StoreSnapshot written;
+  private BatchOverlay rows;
+
+  private StateImporter(RocksStore store, VersionCache versions) {
     this.store = store;
-    this.rows = new ImportedRows(store, batchBytes, runtime);
+    this.versions = versions;
+    this.written = store.snapshot();
+    this.rows = new BatchOverlay(written, versions);
   }
 
   /** Creates an empty state in a directory that doesn't contain one yet. */
-  public static StateImporter create(RaftRuntime runtime, Path dir, KvStateConfig config) {
-    int batchBytes = (int) Math.min(BATCH_BYTES_MAX, config.memtableBytes());
-    return new StateImporter(RocksStore.open(dir, config.storeSettings()), batchBytes, runtime);
+  public static StateImporter create(Path dir, KvStateConfig config) {
+    return new StateImporter(
+        RocksStore.open(dir, config.storeSettings()), new VersionCache(config.memory()));
   }
 
   public void addLease(LeaseRecord lease) {
     LeaseTable.store(rows, lease);
-    rows.writeFullBatches();
+    commit();
   }
 
   /** Sets the users and roles. */
   public void setAuth(AuthState auth) {
     AuthTable.store(rows, AuthState.INITIAL, auth);
-    rows.writeFullBatches();
+    commit();
   }
 
   /**
@@ -59,12 +70,18 @@ public final class StateImporter implements AutoCloseable {
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
     new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX)
         .replay(position.sub(), isDelete, event);
-    rows.writeFullBatches();
+    commit();
   }
 
-  /** Waits until other threads have written all complete batches, so that the import uses only one processor. */
-  public void awaitWrites() {
-    rows.awaitWrites();
+  private void commit() {
+    rows.commit(checksum);
+    if (rows.bytes() >= BATCH_BYTES) {
+      store.write(rows.writes());
+      StoreSnapshot newer = store.snapshot();
+      written.close();
+      written = newer;
+      rows = new BatchOverlay(written, versions);
+    }
   }
 
   /**
@@ -75,18 +92,20 @@ public final class StateImporter implements AutoCloseable {
    * @param removedBefore the revision before which compacted history has been removed; -1 for none
    */
   public void finish(long revision, long compacted, long removedBefore) {
-    AppliedStateRow state = new AppliedStateRow(EntryId.ZERO, revision, compacted, rows.checksum());
+    AppliedStateRow state =
+        new AppliedStateRow(EntryId.ZERO, revision, compacted, checksum.getValue());
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
       rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore));
     }
-    rows.finish();
+    store.write(rows.writes());
+    store.flush();
   }
 
   @Override
   public void close() {
     try {
-      rows.close();
+      written.close();
     } finally {
       store.close();
     }

@@ -6,12 +6,10 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.state.rows.HistoryPosition;
-import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class StateImporterTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   @TempDir private Path dir;
 
   /** The history is written in batches, and a single value can be larger than a batch. */
@@ -40,7 +37,7 @@ final class StateImporterTest {
               .setVersion(revision - 1)
               .build());
     }
-    try (StateImporter importer = StateImporter.create(runtime, dir, KvFixture.CONFIG)) {
+    try (StateImporter importer = StateImporter.create(dir, KvFixture.CONFIG)) {
       for (KeyValue version : versions) {
         importer.addEvent(new HistoryPosition(version.getModRevision(), 0), false, version);
       }

@@ -43,8 +43,6 @@ public final class EtcdSnapshot implements SavedState {
 
   private static final int PROGRESS_EVENTS = 4096;
 
-  private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
-
   private final Path path;
   private final BboltFile file;
   private final EtcdDatabase database;
@@ -165,7 +163,7 @@ public final class EtcdSnapshot implements SavedState {
     try {
       reading(
           () -> {
-            importInto(runtime, directory, config, progress, isIntact);
+            importInto(directory, config, progress);
             return directory;
           });
       try {
@@ -195,24 +193,16 @@ public final class EtcdSnapshot implements SavedState {
     }
   }
 
-  private void importInto(
-      RaftRuntime runtime,
-      Path directory,
-      KvStateConfig config,
-      Progress progress,
-      CompletableFuture<Boolean> isIntact)
+  private void importInto(Path directory, KvStateConfig config, Progress progress)
       throws IOException {
     Compaction compaction = database.readCompaction();
-    try (StateImporter state = StateImporter.create(runtime, directory, config)) {
+    try (StateImporter state = StateImporter.create(directory, config)) {
       state.setAuth(database.readAuth());
       database.readLeases(state::addLease);
       ImportProgress events = new ImportProgress(progress, file.pageBytesInUse());
       database.readHistory(
           event -> {
             state.addEvent(event.position(), event.isDelete(), event.keyValue());
-            if (PROCESSORS <= 2 && !isIntact.isDone()) {
-              state.awaitWrites(); // The hash takes longest, so it needs a processor of its own.
-            }
             events.add(event);
           });
       long revision = Math.max(1, Math.max(events.revision, compaction.compacted()));

@@ -6,9 +6,9 @@ import com.google.protobuf.Parser;
 import io.balsa.kv.proto.Role;
 import io.balsa.kv.proto.command.AuthSettings;
 import io.balsa.kv.proto.command.UserRow;
+import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
-import io.balsa.kv.state.rows.WritableRows;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
@@ -62,7 +62,7 @@ public final class AuthTable {
   }
 
   /** Writes the rows that differ between two states. */
-  public static void store(WritableRows rows, AuthState before, AuthState after) {
+  public static void store(BatchOverlay rows, AuthState before, AuthState after) {
     rows.put(Tables.AUTH, after.settings().toByteArray());
     store(rows, before.users(), after.users(), Tables::user);
     store(rows, before.roles(), after.roles(), Tables::role);
@@ -70,7 +70,7 @@ public final class AuthTable {
 
   /** Writes the changed rows of one table. Rows are compared by identity, because states share unchanged rows. */
   private static <T extends Message> void store(
-      WritableRows rows,
+      BatchOverlay rows,
       SortedMap<String, T> before,
       SortedMap<String, T> after,
       Function<String, byte[]> rowOf) {

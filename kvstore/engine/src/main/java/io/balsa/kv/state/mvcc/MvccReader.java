@@ -3,13 +3,13 @@ package io.balsa.kv.state.mvcc;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.rows.WritableRows;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public record MvccReader(
   }
 
   /** Creates a reader for the command that is being applied. */
-  public static MvccReader applying(WritableRows rows, long revision, long compacted) {
+  public static MvccReader applying(BatchOverlay rows, long revision, long compacted) {
     return new MvccReader(rows, revision, compacted, rows.versionCache(), true);
   }
 

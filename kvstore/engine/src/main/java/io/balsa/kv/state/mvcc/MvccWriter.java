@@ -3,12 +3,12 @@ package io.balsa.kv.state.mvcc;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.rows.WritableRows;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.raft.invariant.Invariant;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class MvccWriter {
   /** The approximate heap size of an event without its keys and values. */
   private static final long EVENT_OVERHEAD_BYTES = 256;
 
-  private final WritableRows rows;
+  private final BatchOverlay rows;
 
   /** The revision that is created if at least one key changes. */
   private final long newRevision;
@@ -44,7 +44,7 @@ public final class MvccWriter {
   private int deletes;
 
   /** @param eventBytesMax the maximum size of the events in memory; if they exceed it, listeners read the history */
-  public MvccWriter(WritableRows rows, long currentRevision, long compacted, long eventBytesMax) {
+  public MvccWriter(BatchOverlay rows, long currentRevision, long compacted, long eventBytesMax) {
     this.rows = rows;
     this.eventBytesMax = eventBytesMax;
     this.newRevision = currentRevision + 1;

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of a store snapshot with the writes of the current batch on top, so that each command sees the changes of
- * the commands before it. The writes of a failed command can be rolled back. Confined to the apply thread.
+ * the commands before it. The writes of a failed command can be rolled back. Confined to one thread.
  */
-public final class BatchOverlay implements WritableRows {
+public final class BatchOverlay implements OrderedReader {
   private final OrderedReader base;
   private final VersionCache versionCache;
   private final StoreWrites writes = new StoreWrites();
@@ -38,23 +38,21 @@ public final class BatchOverlay implements WritableRows {
     this.versionCache = versionCache;
   }
 
-  @Override
+  /** Invariant: a cached version always equals the version in the rows. */
   public VersionCache versionCache() {
     return versionCache;
   }
 
-  @Override
   public void put(byte[] key, byte[] value) {
     undoLog.add(new UndoEntry(key, value, writes.put(key, value)));
     bytes += key.length + value.length;
   }
 
-  @Override
+  /** Adds an event to the history. */
   public void putEvent(HistoryPosition position, EventRow event) {
     put(Tables.log(position.revision(), position.sub()), event.encode());
   }
 
-  @Override
   public void delete(byte[] key) {
     undoLog.add(new UndoEntry(key, Tables.EMPTY_VALUE, writes.delete(key)));
     bytes += key.length;

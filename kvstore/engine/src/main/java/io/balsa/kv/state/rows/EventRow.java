@@ -97,22 +97,13 @@ public record EventRow(
     return isDelete || version % LINKS_MAX == 0;
   }
 
-  /** The size of the encoded row. */
-  public int encodedBytes() {
-    return HEADER_BYTES + key.size() + value.size();
-  }
-
   public byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(encodedBytes());
-    encodeTo(out);
-    return out.array();
-  }
-
-  public void encodeTo(ByteBuffer out) {
+    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + key.size() + value.size());
     out.put((byte) (isDelete ? 1 : 0)).putLong(prev.revision()).putInt(prev.sub());
     out.putLong(create).putLong(version).putLong(lease).putInt(key.size());
     key.copyTo(out);
     value.copyTo(out);
+    return out.array();
   }
 
   /** Decodes a row without copying the key and the value. */

@@ -89,7 +89,7 @@ public final class LeaseTable {
     return keys;
   }
 
-  public static void store(WritableRows rows, LeaseRecord lease) {
+  public static void store(BatchOverlay rows, LeaseRecord lease) {
     byte[] row =
         ByteBuffer.allocate(3 * Long.BYTES)
             .putLong(lease.grantedTtlSeconds())
@@ -99,13 +99,13 @@ public final class LeaseTable {
     rows.put(Tables.lease(lease.id()), row);
   }
 
-  public static void remove(WritableRows rows, long id) {
+  public static void remove(BatchOverlay rows, long id) {
     rows.delete(Tables.lease(id));
     rows.versionCache().forget(Tables.lease(id));
   }
 
   /** Moves a key from one lease to another. The id 0 stands for no lease. */
-  public static void move(WritableRows rows, ByteString key, long fromLease, long toLease) {
+  public static void move(BatchOverlay rows, ByteString key, long fromLease, long toLease) {
     if (fromLease == toLease) {
       return;
     }
@@ -122,7 +122,7 @@ public final class LeaseTable {
    *
    * @return the new number; -1 if the key isn't attached to the lease
    */
-  public static long addClaims(WritableRows rows, long id, ByteString key, int change) {
+  public static long addClaims(BatchOverlay rows, long id, ByteString key, int change) {
     byte[] row = rows.get(Tables.attached(id, key));
     if (row == null) {
       return -1;

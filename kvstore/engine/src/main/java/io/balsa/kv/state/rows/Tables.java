@@ -53,7 +53,7 @@ public final class Tables {
 
   private static final int ID_BYTES = 1 + Long.BYTES;
   private static final int POSITION_BYTES = Long.BYTES + Integer.BYTES;
-  public static final int LOG_KEY_BYTES = 1 + POSITION_BYTES;
+  private static final int LOG_KEY_BYTES = 1 + POSITION_BYTES;
 
   private Tables() {}
 
@@ -94,14 +94,7 @@ public final class Tables {
   }
 
   public static byte[] log(long revision, int sub) {
-    ByteBuffer row = ByteBuffer.allocate(LOG_KEY_BYTES);
-    putLog(new HistoryPosition(revision, sub), row);
-    return row.array();
-  }
-
-  /** Writes the key of {@link #log}, which has {@link #LOG_KEY_BYTES}. */
-  public static void putLog(HistoryPosition position, ByteBuffer out) {
-    out.put(LOG).putLong(position.revision()).putInt(position.sub());
+    return ByteBuffer.allocate(LOG_KEY_BYTES).put(LOG).putLong(revision).putInt(sub).array();
   }
 
   /** Returns the rows of the events from a position (inclusive) to the last event of {@code throughRevision}. */

@@ -27,15 +27,11 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.DBOptions;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LRUCache;
-import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -246,44 +242,6 @@ final class RocksDatabase {
       } else {
         batch.put(column, row.getKey(), row.getValue());
       }
-    }
-  }
-
-  /**
-   * Writes a batch to a file of its own and adds the file to the database, which is cheaper than {@link #write} for
-   * several megabytes. The append-only table must not be part of the batch.
-   */
-  void writeFile(BulkWrites writes) {
-    if (writes.isEmpty()) {
-      return;
-    }
-    String file = path.resolve("batch").toString();
-    try (EnvOptions environment = new EnvOptions();
-        Options fileOptions = new Options(options, generalOptions);
-        SstFileWriter writer = new SstFileWriter(environment, fileOptions)) {
-      writer.open(file);
-      writes.writeTo(writer);
-      writer.finish();
-      ingest(columns.general(), List.of(file));
-    } catch (RocksDBException e) {
-      throw RocksFailures.of("can't write to " + path, e);
-    }
-  }
-
-  /** Returns the options for files that {@link #ingest} accepts. The caller must close them before the database. */
-  Options appendOnlyFileOptions() {
-    return new Options(options, appendOnlyOptions);
-  }
-
-  /** Moves files into the append-only column family, which must not contain rows in the range of their keys. */
-  void ingest(List<String> files) throws RocksDBException {
-    ingest(columns.appendOnly(), files);
-  }
-
-  private void ingest(ColumnFamilyHandle column, List<String> files) throws RocksDBException {
-    try (IngestExternalFileOptions ingestOptions =
-        new IngestExternalFileOptions().setMoveFiles(true).setSnapshotConsistency(false)) {
-      db.ingestExternalFile(column, files, ingestOptions);
     }
   }
 

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -121,24 +120,6 @@ public final class RocksStore implements OrderedStore {
     } finally {
       active.release();
     }
-  }
-
-  /**
-   * Like {@link #write}, but cheaper for a batch of several megabytes. The batch must not contain rows of the append-only
-   * table.
-   */
-  public void writeFile(BulkWrites writes) {
-    RocksDatabase active = retainActive();
-    try {
-      active.writeFile(writes);
-    } finally {
-      active.release();
-    }
-  }
-
-  /** Returns a writer for the append-only table, which must be empty. The caller must close it. */
-  public AppendOnlyFiles appendOnlyFiles(Executor finisher) {
-    return new AppendOnlyFiles(retainActive(), finisher);
   }
 
   @Override

@@ -10,7 +10,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.Filter;
 
-/** Creates the options of the two column families, which the caller must close. Decisions 15 and 29 have the figures. */
+/** Creates the options of the two column families, which the caller must close. Decision 15 has the reasons. */
 public final class ColumnOptions {
   private static final long MIB = 1 << 20;
 
@@ -47,8 +47,8 @@ public final class ColumnOptions {
   }
 
   /**
-   * Files of new rows overlap no others, so RocksDB moves them to the last level without rewriting them. The upper
-   * levels collect tombstones. Compactions are small, so that RocksDB can pick the files with the most deleted rows.
+   * Files of new rows overlap no others, so RocksDB moves them to the last level without rewriting them.
+   * Compactions are small, so that RocksDB can pick the files with the most deleted rows.
    */
   public static ColumnFamilyOptions appendOnly(long memtableBytes, Cache cache, Filter filter) {
     return common(withDelayedRewrites(), memtableBytes)
