@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +21,12 @@ final class DocumentsTest {
   private static final Pattern LINK = Pattern.compile("\\]\\((?!\\w+:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
   private static final Pattern PAGE = Pattern.compile("(?<![\\w-])(docs/[\\w/-]+\\.md(#[\\w-]+)?)");
+
+  /** A type in backticks, with or without the end of its package and a member. */
+  private static final Pattern TYPE = Pattern.compile("`((?:[a-z]+[/.])*[A-Z]\\w*[a-z]\\w*)[`.#]");
+
+  private static final Pattern DECLARATION =
+      Pattern.compile("\\b(?:class|interface|enum|record) ([A-Z]\\w*)");
 
   @Test
   void readmeIsShort() throws IOException {
@@ -61,6 +69,25 @@ final class DocumentsTest {
       }
     }
     assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void classesThatInternalsAndGuaranteesNameExist() throws IOException {
+    Set<String> declared = new HashSet<>();
+    for (Path source : files(".java")) {
+      declared.addAll(find(DECLARATION, source));
+    }
+    List<String> missing = new ArrayList<>();
+    for (Path page : files(".md")) {
+      if (page.startsWith(DOCS.resolve("internals")) || page.endsWith("guarantees.md")) {
+        for (String type : find(TYPE, page)) {
+          if (!declared.contains(type) && files("/" + type.replace('.', '/') + ".java").isEmpty()) {
+            missing.add(page.getFileName() + ": " + type);
+          }
+        }
+      }
+    }
+    assertThat(missing).isEmpty();
   }
 
   private static boolean resolves(Path from, String link) throws IOException {
