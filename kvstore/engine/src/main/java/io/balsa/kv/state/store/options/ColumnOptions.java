@@ -10,7 +10,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.Filter;
 
-/** Creates the options of the two column families, which the caller must close. Decision 15 has the reasons. */
+/** Creates the options of the two column families, which the caller must close. */
 public final class ColumnOptions {
   private static final long MIB = 1 << 20;
 
