@@ -86,7 +86,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <legacyMode>true</legacyMode>
               <sourceFileIncludes>
                 <sourceFileInclude>io/balsa/kv/api/*.java</sourceFileInclude>
                 <sourceFileInclude>io/balsa/kv/client/*.java</sourceFileInclude>

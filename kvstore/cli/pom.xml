@@ -118,7 +118,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <legacyMode>true</legacyMode>
               <sourceFileIncludes>
                 <sourceFileInclude>io/balsa/kv/daemon/BalsaMain.java</sourceFileInclude>
               </sourceFileIncludes>

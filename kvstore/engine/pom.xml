@@ -110,7 +110,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <legacyMode>true</legacyMode>
               <sourceFileIncludes>
                 <sourceFileInclude>io/balsa/kv/model/StartupException.java</sourceFileInclude>
                 <sourceFileInclude>io/balsa/kv/model/UsageException.java</sourceFileInclude>

@@ -142,10 +142,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <dependency>
-      <groupId>io.balsa</groupId>
-      <artifactId>balsa-transport-netty</artifactId>
-    </dependency>
   </dependencies>
 
   <build>

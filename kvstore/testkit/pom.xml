@@ -17,6 +17,7 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
+    <raft.javadoc />
   </properties>
 
   <dependencies>
@@ -53,7 +54,6 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
-              <legacyMode>true</legacyMode>
               <sourceFileIncludes>
                 <sourceFileInclude>io/balsa/kv/testkit/EmbeddedStoreExtension.java</sourceFileInclude>
               </sourceFileIncludes>
