@@ -19,7 +19,7 @@ enum Contender {
   MICRORAFT("microraft*", "microraft", "microraft");
 
   private static final Pattern TRIAL_NEEDS =
-      Pattern.compile("(examples-[a-z]+|HdrHistogram|gson)-[0-9].*[.]jar");
+      Pattern.compile("(examples-[a-z]+|balsa-kv-testkit|HdrHistogram|gson)-[0-9].*[.]jar");
 
   private final String label;
   private final String directory;
