@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -51,6 +52,7 @@ public final class WriteLoad implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final BlockingQueue<Integer> idleWriters = new LinkedBlockingQueue<>();
   private final Queue<Attempt> attempts = new ConcurrentLinkedQueue<>();
+  private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile @Nullable RuntimeException unexpected;
 
   private WriteLoad(int writers, Duration period, Duration backoff, Write write) {
@@ -74,7 +76,10 @@ public final class WriteLoad implements AutoCloseable {
     long start = System.nanoTime();
     try {
       for (int next = 0; ; next++) {
-        TimeUnit.NANOSECONDS.sleep(start + next * period.toNanos() - System.nanoTime());
+        long dueIn = start + next * period.toNanos() - System.nanoTime();
+        if (stopped.await(dueIn, TimeUnit.NANOSECONDS)) {
+          return;
+        }
         int writer = idleWriters.take();
         int number = next;
         threads.execute(() -> attempt(writer, number));
@@ -134,6 +139,7 @@ public final class WriteLoad implements AutoCloseable {
 
   /** Starts no further writes, and waits for those in flight. Rethrows an unexpected exception of a write. */
   public void stop() {
+    stopped.countDown();
     threads.shutdown();
     Await.until("all writes have ended", Startup.PATIENCE, threads::isTerminated);
     if (unexpected != null) {
