@@ -275,6 +275,7 @@ final class MemberChangesTest {
     awaitVoters(3);
     long founder = id(0);
     assertThat(client(third).memberRemove(founder).getMembersList()).hasSize(2);
+    cluster.await(cluster.member(0).server().stopped()::isDone); // It has learned of its removal.
     cluster.member(0).stop();
     cluster.exclude(cluster.member(0));
     List<Member> before = client(second).memberList(true).getMembersList();
