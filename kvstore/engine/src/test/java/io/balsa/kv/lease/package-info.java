@@ -1,4 +1,4 @@
-/** Tests of the timing wheel, the lessor with a manual clock, and the Lease service over gRPC. */
+/** Tests of the lessor with a manual clock, and of the Lease service over gRPC. */
 @NullMarked
 package io.balsa.kv.lease;
 
