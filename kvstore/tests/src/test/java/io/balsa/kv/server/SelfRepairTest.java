@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
@@ -38,8 +39,10 @@ import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,10 +81,15 @@ final class SelfRepairTest {
     cluster.close();
   }
 
+  /** Ten puts at a time share their fsyncs. */
   private void put(int from, int to, int at) {
-    try (MemberClient client = new MemberClient(cluster, at)) {
-      for (int i = from; i < to; i++) {
-        client.put("key" + i, VALUE);
+    try (MemberClient member = new MemberClient(cluster, at);
+        StoreClient client = StoreClient.of(member.channel())) {
+      for (int first = from; first < to; first += 10) {
+        IntStream.range(first, Math.min(to, first + 10))
+            .mapToObj(i -> client.put("key" + i, VALUE))
+            .toList()
+            .forEach(CompletableFuture::join);
       }
     }
   }
