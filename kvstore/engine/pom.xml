@@ -111,8 +111,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
               <sourceFileIncludes>
-                <sourceFileInclude>io/balsa/kv/model/StartupException.java</sourceFileInclude>
-                <sourceFileInclude>io/balsa/kv/model/UsageException.java</sourceFileInclude>
+                <sourceFileInclude>io/balsa/kv/model/*.java</sourceFileInclude>
               </sourceFileIncludes>
             </configuration>
           </plugin>

@@ -80,10 +80,6 @@ public final class Tables {
     return table(LATEST);
   }
 
-  public static Span allLog() {
-    return table(LOG);
-  }
-
   /** Returns the user's key in a {@link #latest} row, without copying it. */
   public static ByteString latestKey(byte[] row) {
     return UnsafeByteOperations.unsafeWrap(row, 1, row.length - 1);
