@@ -26,7 +26,9 @@ class BackupReadmeProcessIT {
 
   @AfterEach
   void takeDown() throws Exception {
-    sh(bin + "/cluster down --purge --dir=" + dir.resolve("cluster"));
+    if (Files.exists(dir.resolve("cluster/n1"))) {
+      sh(bin + "/cluster down --purge --dir=" + dir.resolve("cluster"));
+    }
   }
 
   @Test
