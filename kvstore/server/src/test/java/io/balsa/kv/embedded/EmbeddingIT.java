@@ -102,7 +102,7 @@ final class EmbeddingIT {
         .toList();
   }
 
-  /** Returns what RocksDB's jar with the classifier {@code linux64} omits. */
+  /** Returns the size of the libraries that docs/store/embedded.md deletes from RocksDB's jar. */
   private static long bytesForOtherPlatforms(Path jar) throws IOException {
     try (ZipFile zip = new ZipFile(jar.toFile())) {
       return zip.stream()
