@@ -12,14 +12,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -49,16 +47,11 @@ final class LeaseComparison {
     int seconds = plan.failures() * (Collections.max(ttls) * 3 / 2 + ELECTION_SECONDS);
     out.printf(
         "%d cuts, seed %d: takes about %d min%n", plan.failures(), plan.seed(), seconds / 60 + 1);
-    Map<String, CompletableFuture<Map<Integer, Integer>>> runs = new LinkedHashMap<>();
-    plan.servers()
-        .forEach(
-            (store, server) ->
-                runs.put(
-                    store,
-                    CompletableFuture.supplyAsync(
-                        () -> expired(store, ttls), task -> new Thread(task, store).start())));
-    Map<Integer, Integer> etcd = join(Objects.requireNonNull(runs.get("etcd")));
-    Map<Integer, Integer> balsa = join(Objects.requireNonNull(runs.get("balsa")));
+    Executor ownThread = task -> new Thread(task, "compare-leases").start();
+    var etcdRun = CompletableFuture.supplyAsync(() -> expired("etcd", ttls), ownThread);
+    var balsaRun = CompletableFuture.supplyAsync(() -> expired("balsa", ttls), ownThread);
+    Map<Integer, Integer> etcd = Await.done(etcdRun);
+    Map<Integer, Integer> balsa = Await.done(balsaRun);
     out.printf("%n%-5s  %7s  %15s  %16s%n", "TTL", "leases", "expired at etcd", "expired at Balsa");
     for (int ttl : ttls) {
       out.printf(
@@ -69,14 +62,6 @@ final class LeaseComparison {
           balsa.getOrDefault(ttl, 0));
     }
     return ttls.stream().allMatch(ttl -> balsa.getOrDefault(ttl, 0) <= etcd.getOrDefault(ttl, 0));
-  }
-
-  private static <T> T join(CompletableFuture<T> run) {
-    try {
-      return run.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof HarnessException failure ? failure : e;
-    }
   }
 
   /** Returns the number of expired leases by TTL. */

@@ -8,6 +8,7 @@ import io.balsa.examples.chaos.history.Recorder;
 import io.balsa.examples.chaos.watch.EventHistory;
 import io.balsa.examples.chaos.watch.WatchRange;
 import io.balsa.examples.migration.MigrationTestMain.Plan;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.cluster.WriteLoad;
@@ -72,9 +73,9 @@ final class MigrationRun {
         .toList();
   }
 
-  /** Returns the first key after all keys with the prefix, which ends in a slash. */
+  /** Returns the first key after all keys with the prefix. */
   private static String end(String prefix) {
-    return prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1);
+    return KeySpan.ofPrefix(prefix).end().toStringUtf8();
   }
 
   /** Saves a snapshot of etcd, and starts members of Balsa that are restored from it. */

@@ -75,17 +75,15 @@ public final class FailoverCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     List<Subject> subjects = new ArrayList<>();
-    try {
-      for (String target : targets.chosenWithoutTls(report)) {
-        report.progress("starting " + target);
-        subjects.add(Subject.open(target, FLAGS));
-      }
-      report.begin(COLUMNS);
-      for (Fault fault : faults) {
-        measure(report, fault, subjects);
-      }
-    } finally {
-      subjects.forEach(Subject::close);
+    for (String target : targets.chosenWithoutTls(report)) {
+      report.progress("starting " + target);
+      Subject subject = Subject.open(target, FLAGS);
+      atEnd(subject::close);
+      subjects.add(subject);
+    }
+    report.begin(COLUMNS);
+    for (Fault fault : faults) {
+      measure(report, fault, subjects);
     }
   }
 

@@ -9,6 +9,7 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.kv.api.KeySpan;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -55,7 +56,7 @@ record FloodWorkload(SimulatedClusters clusters, int clients) implements Workloa
 
   private static Request<?> listPods() {
     ByteString prefix = Resource.POD.prefix();
-    return Request.range(prefix, Resource.end(prefix), LIST_LIMIT);
+    return Request.range(prefix, KeySpan.ofPrefix(prefix).end(), LIST_LIMIT);
   }
 
   private static Tally renew(SimulatedCluster cluster, Connections connections, Span span) {

@@ -2,6 +2,7 @@ package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.AsyncCall;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.RangeRequest;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -17,8 +18,6 @@ final class ObjectList {
 
   /** The page size of API servers if the store doesn't support streams. */
   private static final int PAGE_SIZE_WITHOUT_STREAM = 10_000;
-
-  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final Supplier<ManagedChannel> channels;
   private final ByteString prefix;
@@ -50,7 +49,7 @@ final class ObjectList {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(next)
-            .setRangeEnd(Resource.end(prefix))
+            .setRangeEnd(KeySpan.ofPrefix(prefix).end())
             .setLimit(pageSize)
             .setRevision(revision)
             .build();
@@ -62,7 +61,7 @@ final class ObjectList {
         page -> {
           more[0] = page.more();
           revision = revision == 0 ? page.revision() : revision;
-          next = page.lastKey().concat(ZERO);
+          next = page.lastKey().concat(KeySpan.ZERO);
         },
         status -> {
           if (status.getCode() == Status.Code.UNIMPLEMENTED && pageSize == STREAM) {

@@ -78,11 +78,6 @@ enum Resource {
     return prefix;
   }
 
-  /** Returns the key after all keys with this prefix, which must end in a slash. */
-  static ByteString end(ByteString prefix) {
-    return prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0"));
-  }
-
   String namespace(int index) {
     return this == NODE || this == LEASE ? "" : "team-" + index % NAMESPACES;
   }

@@ -1,55 +1,41 @@
 package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.examples.bench.kv.AsyncCall;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.function.Consumer;
 
 /** The watch of one resource by one API server, with previous values and progress notifications. */
-final class ResourceWatch extends ClientCall.Listener<WatchMessage> {
+final class ResourceWatch {
   private final ClientCall<WatchRequest, WatchMessage> call;
   private final Consumer<WatchMessage> onMessage;
   private final Consumer<String> onFailure;
   private boolean isClosed;
 
-  private ResourceWatch(
-      ClientCall<WatchRequest, WatchMessage> call,
-      Consumer<WatchMessage> onMessage,
-      Consumer<String> onFailure) {
-    this.call = call;
-    this.onMessage = onMessage;
-    this.onFailure = onFailure;
-  }
-
   /** @param startRevision the revision of the first event, or 0 for the next one */
-  static ResourceWatch open(
+  ResourceWatch(
       ManagedChannel channel,
       ByteString prefix,
       long startRevision,
       Consumer<WatchMessage> onMessage,
       Consumer<String> onFailure) {
-    ClientCall<WatchRequest, WatchMessage> call =
-        channel.newCall(WatchMessage.WATCH, CallOptions.DEFAULT);
-    ResourceWatch stream = new ResourceWatch(call, onMessage, onFailure);
-    call.start(stream, new Metadata());
-    call.request(Integer.MAX_VALUE);
+    this.onMessage = onMessage;
+    this.onFailure = onFailure;
+    this.call = AsyncCall.open(channel, WatchMessage.WATCH, this::received, this::ended);
     call.sendMessage(
         WatchRequest.newBuilder()
             .setCreateRequest(
-                WatchCreateRequest.newBuilder()
-                    .setKey(prefix)
-                    .setRangeEnd(Resource.end(prefix))
+                KeySpan.ofPrefix(prefix)
+                    .watch()
                     .setStartRevision(startRevision)
                     .setPrevKv(true)
                     .setProgressNotify(true))
             .build());
-    return stream;
   }
 
   /** Asks for the store's revision, as API servers do before they answer a consistent read from their cache. */
@@ -65,8 +51,7 @@ final class ResourceWatch extends ClientCall.Listener<WatchMessage> {
     call.cancel("the watch is no longer needed", null);
   }
 
-  @Override
-  public void onMessage(WatchMessage message) {
+  private void received(WatchMessage message) {
     if (message.isCanceled()) {
       onFailure.accept("a watch was cancelled");
     } else {
@@ -74,8 +59,7 @@ final class ResourceWatch extends ClientCall.Listener<WatchMessage> {
     }
   }
 
-  @Override
-  public void onClose(Status status, Metadata trailers) {
+  private void ended(Status status) {
     if (!isClosed) {
       onFailure.accept("a watch ended: " + StoreCalls.text(status));
     }

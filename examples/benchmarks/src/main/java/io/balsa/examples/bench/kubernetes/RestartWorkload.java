@@ -133,7 +133,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
 
     private void watch(int connection, ByteString prefix, long startRevision) {
       watches.add(
-          ResourceWatch.open(
+          new ResourceWatch(
               connections.of(connection),
               prefix,
               startRevision,

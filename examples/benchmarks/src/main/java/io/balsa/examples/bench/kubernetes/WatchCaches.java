@@ -70,7 +70,7 @@ final class WatchCaches implements AutoCloseable {
 
   private void open(int connection, ByteString prefix) {
     ResourceWatch stream =
-        ResourceWatch.open(
+        new ResourceWatch(
             connections.of(connection), prefix, 0, this::receive, text -> failure = text);
     all.add(stream);
     if (prefix.equals(Resource.POD.prefix())) {

@@ -11,7 +11,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 
-/** A call with one request, at less cost for the load generator than gRPC's stubs. */
+/** Calls that cost the load generator less than those of gRPC's stubs. */
 public final class AsyncCall {
   private AsyncCall() {}
 
@@ -41,11 +41,22 @@ public final class AsyncCall {
     return method.toBuilder(method.getRequestMarshaller(), decoder).build();
   }
 
-  /** Starts the call. Passes all responses and the final status on the connection's thread. */
+  /** Starts a call with one request. Passes all responses and the final status on the connection's thread. */
   public static <Q, A> void start(
       ManagedChannel channel,
       MethodDescriptor<Q, A> method,
       Q request,
+      Consumer<A> onResponse,
+      Consumer<Status> onEnd) {
+    ClientCall<Q, A> call = open(channel, method, onResponse, onEnd);
+    call.sendMessage(request);
+    call.halfClose();
+  }
+
+  /** Like {@link #start}, but the caller sends the requests and ends the call. */
+  public static <Q, A> ClientCall<Q, A> open(
+      ManagedChannel channel,
+      MethodDescriptor<Q, A> method,
       Consumer<A> onResponse,
       Consumer<Status> onEnd) {
     ClientCall<Q, A> call = channel.newCall(method, CallOptions.DEFAULT);
@@ -63,8 +74,8 @@ public final class AsyncCall {
         },
         new Metadata());
     // A unary call requests two responses, like gRPC's stubs, to detect an extra one.
+    // In a stream, a request for each response would cost more than reading the response.
     call.request(method.getType().serverSendsOneMessage() ? 2 : Integer.MAX_VALUE);
-    call.sendMessage(request);
-    call.halfClose();
+    return call;
   }
 }

@@ -7,10 +7,8 @@ import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
@@ -79,10 +77,8 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
     }
 
     ClientCall<WatchRequest, Integer> watch(ManagedChannel channel, int count) {
-      ClientCall<WatchRequest, Integer> call = channel.newCall(WATCH, CallOptions.DEFAULT);
-      call.start(new Stream(), new Metadata());
-      // A request for each response would cost the load generator more than reading the response.
-      call.request(Integer.MAX_VALUE);
+      ClientCall<WatchRequest, Integer> call =
+          AsyncCall.open(channel, WATCH, this::received, this::streamEnded);
       WatchRequest create =
           WatchRequest.newBuilder()
               .setCreateRequest(
@@ -142,28 +138,23 @@ record WatchWorkload(int clients, int valueBytes) implements Workload {
       }
     }
 
-    /** Receives the responses of one stream. */
-    private final class Stream extends ClientCall.Listener<Integer> {
-      @Override
-      public void onMessage(Integer events) {
-        if (events == EventCount.CREATED) {
-          created.countDown();
-        } else if (events == EventCount.CANCELED) {
-          fail("a watcher was canceled");
-        } else {
-          long nanos = System.nanoTime() - started;
-          for (int i = 0; i < events; i++) {
-            tally.done(nanos);
-          }
-          arrived(events);
+    private void received(int events) {
+      if (events == EventCount.CREATED) {
+        created.countDown();
+      } else if (events == EventCount.CANCELED) {
+        fail("a watcher was canceled");
+      } else {
+        long nanos = System.nanoTime() - started;
+        for (int i = 0; i < events; i++) {
+          tally.done(nanos);
         }
+        arrived(events);
       }
+    }
 
-      @Override
-      public void onClose(Status status, Metadata trailers) {
-        if (!tally.isStopped()) {
-          fail(status.toString());
-        }
+    private void streamEnded(Status status) {
+      if (!tally.isStopped()) {
+        fail(status.toString());
       }
     }
   }

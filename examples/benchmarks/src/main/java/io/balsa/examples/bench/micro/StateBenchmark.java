@@ -1,25 +1,12 @@
 package io.balsa.examples.bench.micro;
 
-import com.google.protobuf.ByteString;
-import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
-import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
-import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
-import io.balsa.kv.testkit.process.Trees;
-import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.EntryId;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
@@ -38,19 +25,14 @@ public class StateBenchmark {
   private static final int BATCH = 64;
   private static final int KEYS = 100_000;
   private static final int MANY = 1_000;
-  private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
   private final SplittableRandom random = new SplittableRandom(1);
-  private @Nullable Path dir;
-  private @Nullable KvStateMachine state;
-  private long index;
+  private final TemporaryState state = new TemporaryState();
 
   @Setup
   public void open() {
-    dir = Trees.temporary("balsa-micro-");
-    state = KvStateMachine.open(dir, KvStateConfig.DEFAULT);
     for (int key = 0; key < KEYS; key += BATCH) {
-      List<KvResult> results = apply(batch(key));
+      List<KvResult> results = state.put(key, BATCH);
       if (results.isEmpty()) {
         throw new IllegalStateException("nothing was applied");
       }
@@ -61,7 +43,7 @@ public class StateBenchmark {
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public List<KvResult> applyPuts() {
-    return apply(batch(random.nextInt(KEYS - BATCH)));
+    return state.put(random.nextInt(KEYS - BATCH), BATCH);
   }
 
   @Benchmark
@@ -77,46 +59,17 @@ public class StateBenchmark {
   }
 
   private RangeResponse range(int from, int count) {
-    RangeRequest.Builder request = RangeRequest.newBuilder().setKey(key(from));
+    RangeRequest.Builder request = RangeRequest.newBuilder().setKey(TemporaryState.key(from));
     if (count > 1) {
-      request.setRangeEnd(key(from + count));
+      request.setRangeEnd(TemporaryState.key(from + count));
     }
-    try (ReadView view = opened().view()) {
+    try (ReadView view = state.machine().view()) {
       return view.range(request.build());
     }
   }
 
-  private List<KvResult> apply(List<Entry> entries) {
-    return opened().applyAll(entries, entries.get(entries.size() - 1).id());
-  }
-
-  private KvStateMachine opened() {
-    if (state == null) {
-      throw new IllegalStateException("not open");
-    }
-    return state;
-  }
-
-  private List<Entry> batch(int from) {
-    List<Entry> entries = new ArrayList<>(BATCH);
-    for (int i = 0; i < BATCH; i++) {
-      PutRequest put = PutRequest.newBuilder().setKey(key(from + i)).setValue(VALUE).build();
-      entries.add(
-          Entry.command(
-              new EntryId(1, ++index), CommandCodec.encode(KvCommand.newBuilder().setPut(put))));
-    }
-    return entries;
-  }
-
-  private static ByteString key(int number) {
-    return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
-  }
-
   @TearDown
   public void close() {
-    if (state != null && dir != null) {
-      state.close();
-      Trees.delete(dir);
-    }
+    state.close();
   }
 }

@@ -1,27 +1,16 @@
 package io.balsa.examples.bench.micro;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
-import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
-import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.KvStateMachine;
-import io.balsa.kv.testkit.process.Trees;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchSink;
 import io.balsa.kv.watch.WatchStream;
-import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.runtime.ThreadRuntime;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -42,30 +31,27 @@ import org.openjdk.jmh.annotations.TearDown;
 public class WatchBenchmark {
   private static final int BATCH = 64;
   private static final int WATCHERS = 1_000;
-  private static final ByteString VALUE = ByteString.copyFrom(new byte[256]);
 
   private final ThreadRuntime runtime = new ThreadRuntime();
-  private final Path dir = Trees.temporary("balsa-micro-");
-  private final KvStateMachine state = KvStateMachine.open(dir, KvStateConfig.DEFAULT);
+  private final TemporaryState state = new TemporaryState();
   private final WatchHub hub =
       new WatchHub(
-          state.events(),
+          state.machine().events(),
           WatchConfig.DEFAULT,
           revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
           runtime);
   private final Semaphore delivered = new Semaphore(0);
-  private long index;
 
   @Setup
   public void open() {
-    state.addListener(hub);
+    state.machine().addListener(hub);
     hub.start();
     WatchStream stream = hub.newStream(new Counting());
     stream.open();
     for (int watcher = 0; watcher < WATCHERS; watcher++) {
       stream.onRequest(
           WatchRequest.newBuilder()
-              .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key(watcher)))
+              .setCreateRequest(WatchCreateRequest.newBuilder().setKey(TemporaryState.key(watcher)))
               .build());
     }
     delivered.acquireUninterruptibly(WATCHERS); // Each watcher confirms its creation.
@@ -75,7 +61,7 @@ public class WatchBenchmark {
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public List<KvResult> applyWatched() {
-    List<KvResult> results = apply(0);
+    List<KvResult> results = state.put(0, BATCH);
     delivered.acquireUninterruptibly(BATCH);
     return results;
   }
@@ -84,22 +70,7 @@ public class WatchBenchmark {
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public List<KvResult> applyUnwatched() {
-    return apply(WATCHERS);
-  }
-
-  private List<KvResult> apply(int fromKey) {
-    List<Entry> entries = new ArrayList<>(BATCH);
-    for (int i = 0; i < BATCH; i++) {
-      PutRequest put = PutRequest.newBuilder().setKey(key(fromKey + i)).setValue(VALUE).build();
-      entries.add(
-          Entry.command(
-              new EntryId(1, ++index), CommandCodec.encode(KvCommand.newBuilder().setPut(put))));
-    }
-    return state.applyAll(entries, entries.get(BATCH - 1).id());
-  }
-
-  private static ByteString key(int number) {
-    return ByteString.copyFromUtf8("key-" + number);
+    return state.put(WATCHERS, BATCH);
   }
 
   @TearDown
@@ -107,7 +78,6 @@ public class WatchBenchmark {
     hub.close();
     state.close();
     runtime.close();
-    Trees.delete(dir);
   }
 
   /** A stream client that only counts responses. */
