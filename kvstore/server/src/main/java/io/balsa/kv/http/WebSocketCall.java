@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler.Han
 import io.netty.handler.timeout.IdleStateEvent;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketCall extends JsonCall {
   /** The maximum size of a client's message. Such a message is so small that it needs no memory reservation. */
   private static final int MESSAGE_BYTES_MAX = (int) MemoryBudget.SMALL_BYTES;
+
+  /** The messages that wait for their task. One read can yield thousands, so the next read waits for all of them. */
+  private final AtomicInteger queuedMessages = new AtomicInteger();
 
   /** Set before the first task is submitted. */
   private @Nullable ChannelHandlerContext context;
@@ -44,7 +48,9 @@ final class WebSocketCall extends JsonCall {
 
   @Override
   void onInputConsumed() {
-    socket().channel().config().setAutoRead(true);
+    if (queuedMessages.get() == 0) {
+      socket().channel().config().setAutoRead(true);
+    }
   }
 
   @Override
@@ -101,8 +107,13 @@ final class WebSocketCall extends JsonCall {
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame message) {
       byte[] json = ByteBufUtil.getBytes(message.content());
+      queuedMessages.incrementAndGet();
       ctx.channel().config().setAutoRead(false);
-      run(() -> receive(json));
+      run(
+          () -> {
+            queuedMessages.decrementAndGet();
+            receive(json);
+          });
     }
 
     @Override

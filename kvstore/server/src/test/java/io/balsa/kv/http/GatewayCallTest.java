@@ -94,6 +94,26 @@ final class GatewayCallTest {
   }
 
   @Test
+  void webSocketIsNotReadWhileMessagesWait() {
+    List<Boolean> wasReading = new ArrayList<>();
+    member.handlers.bidi(
+        Rpc.WATCH,
+        call -> {
+          call.receive(request -> wasReading.add(channel.config().isAutoRead()), () -> {});
+          call.pull(10);
+        });
+    upgradeToWebSocket();
+    runAll();
+    byte[] textFrame = {(byte) 0x81, (byte) 0x82, 0, 0, 0, 0, '{', '}'};
+
+    channel.writeInbound(Unpooled.copiedBuffer(textFrame, textFrame, textFrame));
+    runAll();
+
+    assertThat(wasReading).containsExactly(false, false, false);
+    assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
   void clientMayDisconnectBeforeWebSocketOpens() {
     upgradeToWebSocket();
     disconnect();
