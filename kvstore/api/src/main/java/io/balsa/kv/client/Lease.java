@@ -22,6 +22,7 @@ public final class Lease implements AutoCloseable {
   private static final int RENEWALS_PER_TTL = 3;
 
   private final StoreClient client;
+  private final ClusterChannel channel;
   private final ScheduledExecutorService timer;
   private final long id;
   private final Duration ttl;
@@ -42,11 +43,13 @@ public final class Lease implements AutoCloseable {
   /** @param requestedAt a reading of {@link System#nanoTime} before the lease was requested */
   Lease(
       StoreClient client,
+      ClusterChannel channel,
       ScheduledExecutorService timer,
       Set<Lease> open,
       LeaseGrantResponse granted,
       long requestedAt) {
     this.client = client;
+    this.channel = channel;
     this.timer = timer;
     this.open = open;
     this.id = granted.getID();
@@ -57,7 +60,7 @@ public final class Lease implements AutoCloseable {
   /** Starts to renew the lease. */
   void start() {
     open.add(this);
-    scheduleRenewal();
+    scheduleRenewal(this::renew);
     scheduleExpiry();
   }
 
@@ -111,8 +114,8 @@ public final class Lease implements AutoCloseable {
     }
   }
 
-  private void scheduleRenewal() {
-    schedule(this::renew, ttl.toNanos() / RENEWALS_PER_TTL);
+  private void scheduleRenewal(Runnable renewal) {
+    schedule(renewal, ttl.toNanos() / RENEWALS_PER_TTL);
   }
 
   private void scheduleExpiry() {
@@ -132,11 +135,18 @@ public final class Lease implements AutoCloseable {
       return;
     }
     long sentAt = System.nanoTime();
-    var unused =
+    MemberConnection member = channel.current();
+    CompletableFuture<?> answered =
         client
             .renewLease(id)
             .whenComplete((renewal, failure) -> onRenewal(renewal, failure, sentAt));
-    scheduleRenewal();
+    scheduleRenewal(
+        () -> {
+          if (!answered.isDone()) {
+            var unused = channel.leave(member); // The call's timeout may be longer than the TTL.
+          }
+          renew();
+        });
   }
 
   /** @param renewal null if the renewal has failed; the next one may still be in time */

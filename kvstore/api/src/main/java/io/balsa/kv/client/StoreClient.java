@@ -273,7 +273,7 @@ public final class StoreClient implements AutoCloseable {
     return UnaryResponseFuture.call(LeaseGrpc.newStub(channel)::leaseGrant, request)
         .thenApply(
             granted -> {
-              Lease lease = new Lease(this, timer, leases, granted, requestedAt);
+              Lease lease = new Lease(this, channel, timer, leases, granted, requestedAt);
               lease.start();
               return lease;
             });

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** The settings of a client that uses the network. Needs {@code io.grpc:grpc-netty} on the class path. Not thread-safe. */
 public final class StoreClientBuilder {
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Without pings, a watch would wait forever for a member whose host has failed. */
+  private static final long PING_SECONDS = 10;
 
   private final List<String> endpoints;
   private Duration timeout = Duration.ofSeconds(10);
@@ -79,7 +83,7 @@ public final class StoreClientBuilder {
     return this;
   }
 
-  /** Changes further settings of each connection, such as keep-alives. */
+  /** Changes further settings of each connection, such as keep-alives. With retries, it pings after 10 s of silence. */
   public StoreClientBuilder transport(Consumer<NettyChannelBuilder> settings) {
     transport = settings;
     return this;
@@ -113,6 +117,9 @@ public final class StoreClientBuilder {
     NettyChannelBuilder channel =
         NettyChannelBuilder.forTarget(MemberTarget.of(member.get()))
             .maxInboundMessageSize(Integer.MAX_VALUE);
+    if (retries) {
+      channel.keepAliveTime(PING_SECONDS, TimeUnit.SECONDS);
+    }
     transport.accept(channel);
     boolean isTls = url.startsWith("https://") || (tls != null && !url.startsWith("http://"));
     return isTls ? channel.sslContext(tls) : channel.usePlaintext();

@@ -2,6 +2,7 @@ package io.balsa.kv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
@@ -15,6 +16,8 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.testkit.link.Links;
+import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -22,6 +25,7 @@ import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -113,6 +117,29 @@ final class StoreClientTest {
       assertThat(watch.take().getEvents(0).getKv().getModRevision()).isEqualTo(revision);
     }
     assertThatThrownBy(watch::take).hasMessageContaining("the client is closed");
+  }
+
+  @Test
+  void watchAndLeaseLeaveSilentMember() {
+    var proxy = new InetSocketAddress("127.0.0.1", FreePorts.take());
+    var member = new InetSocketAddress("127.0.0.1", store.endpoints().get(0).getPort());
+    try (Links links = new Links();
+        StoreClient client =
+            client("127.0.0.1:" + proxy.getPort(), up)
+                .transport(channel -> channel.keepAliveTimeout(1, TimeUnit.SECONDS))
+                .build()) {
+      links.open("client", "member", proxy, member);
+      WatchQueue watch = client.watchQueue(KeySpan.ALL.watch().build());
+      // The TTL ends before the first ping, and therefore before the watch continues.
+      Lease lease = client.grantLease(Duration.ofSeconds(9)).join();
+
+      links.stall(List.of("member"));
+      store.client().put("k", "v").join();
+
+      assertAll(
+          () -> assertThat(watch.poll(PATIENCE)).isNotNull(),
+          () -> assertThat(lease.lost()).isNotDone());
+    }
   }
 
   @Test
