@@ -30,6 +30,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A state machine on a store that fails temporarily. */
 @Timeout(60)
@@ -39,8 +41,9 @@ final class StoreFailureTest {
 
   private final ManualRuntime runtime = new ManualRuntime(1);
 
-  @Test
-  void failedCompactionIsReportedAndRetried() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void failedCompactionIsReportedAndRetried(boolean failsAfterWrite) throws Exception {
     FailingStore store = new FailingStore();
     try (KvStateMachine machine = KvStateMachine.on(store, CONFIG)) {
       BackgroundCompaction.start(runtime, machine);
@@ -49,7 +52,10 @@ final class StoreFailureTest {
       store.beforeWrite =
           writes -> {
             if (writes.lookup(Tables.HISTORY_REMOVED) != null) {
-              throw new StorageException("injected failure");
+              store.snapshotFails = failsAfterWrite;
+              if (!failsAfterWrite) {
+                throw new StorageException("injected failure");
+              }
             }
           };
       CompletableFuture<Void> done = machine.compactionDone(3);
@@ -58,6 +64,7 @@ final class StoreFailureTest {
           KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(3)));
       assertThatThrownBy(() -> runtime.join(done)).hasCauseInstanceOf(StorageException.class);
       store.beforeWrite = writes -> {};
+      store.snapshotFails = false;
       runtime.advance(Duration.ofSeconds(30));
       assertThat(machine.compactionDone(3)).isCompleted();
     }
@@ -128,9 +135,13 @@ final class StoreFailureTest {
   private static final class FailingStore implements OrderedStore {
     private final HeapStore rows = new HeapStore();
     private volatile Consumer<StoreWrites> beforeWrite = writes -> {};
+    private volatile boolean snapshotFails;
 
     @Override
     public StoreSnapshot snapshot() {
+      if (snapshotFails) {
+        throw new StorageException("injected failure");
+      }
       return rows.snapshot();
     }
 

@@ -157,6 +157,7 @@ public final class Compactor {
   /** A failed step is repeated, so the progress advances only after its write has succeeded. */
   private synchronized boolean removeBatch() {
     if (!hasWork()) {
+      waiters.onRemoved(removedBefore); // The last step may have failed after its write.
       return false;
     }
     Failpoints.at(KvFailpoint.COMPACTION_BEFORE_BATCH);
