@@ -96,6 +96,9 @@ final class LogCompaction {
    * so the log is compacted only up to {@code appliedIndex}.
    */
   private void flush(DurableStateMachine<?> durable, long appliedIndex, StorageRetry retry) {
+    if (stopped) {
+      return; // The state machine may have failed in the middle of an entry.
+    }
     long start = host.now();
     try {
       EntryId flushed = durable.flush();
@@ -103,9 +106,7 @@ final class LogCompaction {
       onDurable(Math.min(flushed.index(), appliedIndex), start);
     } catch (StorageException.Retryable e) {
       Runnable again = () -> executors.snapshot(() -> flush(durable, appliedIndex, retry));
-      if (!stopped) {
-        host.timers().schedule(retry.onFailure("flush the state", e), again);
-      }
+      host.timers().schedule(retry.onFailure("flush the state", e), again);
       return;
     } catch (RuntimeException | Error e) {
       failStop.fail(group + ": can't flush the state machine", e);

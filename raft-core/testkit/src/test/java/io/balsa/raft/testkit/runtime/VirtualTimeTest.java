@@ -93,6 +93,8 @@ final class VirtualTimeTest {
   /** Is captured for each transfer, and offers only a stream. */
   private static final class Streamed extends Machine implements DurableStateMachine<Integer> {
     int openCaptures;
+    int flushes;
+    boolean isBroken;
     private EntryId last = EntryId.ZERO;
 
     Streamed(int bytes) {
@@ -102,6 +104,9 @@ final class VirtualTimeTest {
     @Override
     public Integer apply(EntryId id, Bytes command) {
       last = id;
+      if (isBroken) {
+        throw new IllegalStateException("thrown by the test");
+      }
       return super.apply(id, command);
     }
 
@@ -112,6 +117,10 @@ final class VirtualTimeTest {
 
     @Override
     public EntryId flush() {
+      if (applied == room) {
+        throw new StorageException.Retryable("the disk was filled by the test");
+      }
+      flushes++;
       return last;
     }
 
@@ -244,6 +253,22 @@ final class VirtualTimeTest {
     machine.room = Integer.MAX_VALUE;
     assertThat(runtime.join(query)).isEqualTo(13);
     assertThat(proposals).allMatch(each -> runtime.join(each) instanceof Outcome.Committed);
+  }
+
+  @Test
+  void flushThatWaitsForDiskSpaceDoesNotPersistAFailedStateMachine() {
+    Streamed machine = new Streamed(0);
+    RaftNode<Integer> node = host(A).openGroup(GroupId.of(0), machine, List.of(A));
+    commit(node, 1);
+    machine.room = machine.applied;
+    var snapshot = node.takeSnapshot();
+    runtime.runDueTasks();
+    machine.room = Integer.MAX_VALUE;
+    machine.isBroken = true;
+    var unused = node.propose(Bytes.ofLong(1));
+    runtime.advance(MINUTE);
+    assertThat(snapshot).isCompletedExceptionally();
+    assertThat(machine.flushes).isZero();
   }
 
   private RaftHost host(NodeId id) {
