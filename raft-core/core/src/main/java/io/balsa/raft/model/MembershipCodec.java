@@ -15,7 +15,9 @@ import java.util.TreeSet;
 
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
+  /** The version that is written. Each version has appended fields, and stores can still contain the earlier ones. */
   private static final int VERSION = 5;
+
   private static final int MEMBERS_MAX = 10_000;
 
   private MembershipCodec() {}
@@ -56,7 +58,7 @@ final class MembershipCodec {
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(encoded.toByteArray()))) {
       int version = in.readByte();
-      if (version != VERSION) {
+      if (version < 1 || version > VERSION) {
         throw new IllegalArgumentException("unknown membership format version " + version);
       }
       Membership membership =
@@ -64,11 +66,13 @@ final class MembershipCodec {
               readNodes(in),
               readNodes(in),
               readNodes(in),
-              readNodes(in),
-              readMap(in, DataInput::readUTF),
-              readMap(in, DataInput::readInt),
-              readNodes(in),
-              new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)));
+              version >= 2 ? readNodes(in) : new TreeSet<>(),
+              version >= 3 ? readMap(in, DataInput::readUTF) : new TreeMap<>(),
+              version >= 4 ? readMap(in, DataInput::readInt) : new TreeMap<>(),
+              version >= 4 ? readNodes(in) : new TreeSet<>(),
+              version >= 5
+                  ? new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in))
+                  : Membership.Data.NONE);
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");
