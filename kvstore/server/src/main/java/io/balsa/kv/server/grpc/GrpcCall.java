@@ -41,7 +41,8 @@ final class GrpcCall implements CallTransport {
   /** Returns the attributes of a socket that has completed its TLS handshake, if it has one. */
   static Attributes attributes(Channel socket) {
     String name = ClientCertificate.commonName(socket);
-    InetSocketAddress address = (InetSocketAddress) socket.remoteAddress();
+    InetSocketAddress address =
+        socket.remoteAddress() instanceof InetSocketAddress inet ? inet : null;
     Connection connection =
         new Connection(ClientId.ofPeer(name, address), address, name, socket.eventLoop(), 1);
     return Attributes.newBuilder().set(CONNECTION, connection).build();
