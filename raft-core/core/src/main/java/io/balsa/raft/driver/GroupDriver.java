@@ -312,7 +312,7 @@ public final class GroupDriver<R> {
    */
   public void close() {
     driver.checkNotOwnThread();
-    if (context.executors().isBusyOnCurrentThread()) { // a callback of a failed snapshot
+    if (context.executors().isBusyOnCurrentThread()) { // a callback of a snapshot or its transfer
       throw new IllegalStateException(
           "this call would deadlock on the thread " + Thread.currentThread().getName());
     }

@@ -50,15 +50,23 @@ final class GroupExecutors {
     }
     pool.execute(
         () -> {
-          busyThreads.add(Thread.currentThread());
           try {
-            task.run();
+            runAsBusy(task);
           } finally {
-            busyThreads.remove(Thread.currentThread());
             end();
           }
         });
     return true;
+  }
+
+  /** Runs a step of a counted task on the current thread, for which {@link #isBusyOnCurrentThread} holds meanwhile. */
+  void runAsBusy(Runnable step) {
+    busyThreads.add(Thread.currentThread());
+    try {
+      step.run();
+    } finally {
+      busyThreads.remove(Thread.currentThread());
+    }
   }
 
   /** Counts a task until {@link #end} is called, or returns false after {@link #shutdown}. */

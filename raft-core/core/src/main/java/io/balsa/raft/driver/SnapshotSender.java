@@ -60,7 +60,7 @@ final class SnapshotSender {
     this.context = context;
     this.applier = applier;
     this.host = context.host();
-    this.pool = host.transfers().pool();
+    this.pool = step -> host.transfers().pool().execute(() -> context.executors().runAsBusy(step));
     this.nextTransferId = new AtomicLong(firstTransferId);
   }
 

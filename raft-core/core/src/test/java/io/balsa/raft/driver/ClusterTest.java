@@ -13,6 +13,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.Snapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -442,6 +443,38 @@ final class ClusterTest {
       cluster.all().forEach(each -> each.logStore.resume());
       assertThatThrownBy(closed::join).hasMessageContaining("would deadlock");
       cluster.commit(member, "the node still works");
+    }
+  }
+
+  @Test
+  void closeInSnapshotTransferIsRejected() {
+    CompletableFuture<Void> writing = new CompletableFuture<>();
+    class Observed extends ListMachine.Durable {
+      @Override
+      public synchronized Snapshot capture() {
+        Snapshot captured = super.capture();
+        return sink -> {
+          writing.complete(null);
+          captured.writeTo(sink);
+        };
+      }
+    }
+    RaftConfig config = config().snapshotEveryEntries(50).keepEntries(10).build();
+    try (TestCluster cluster = new TestCluster(config, Observed::new)) {
+      Member leader = cluster.follower();
+      cluster.restartOnHost(leader);
+      cluster.moveLeaderTo(leader);
+      Member behind = cluster.except(leader).get(0);
+      cluster.network.isolate(behind.id);
+      CompletableFuture<Void> closed = writing.thenRun(leader.node::close);
+      proposeMany(leader, 0, 300);
+      cluster.await(
+          "leader's log that starts after the follower's last entry",
+          () -> leader.node.status().firstIndex() > behind.node.status().lastIndex() + 1);
+      cluster.network.heal();
+      cluster.await("return from close", closed::isDone);
+      assertThatThrownBy(closed::join).hasMessageContaining("would deadlock");
+      cluster.awaitAgreement(cluster.all(), 300);
     }
   }
 

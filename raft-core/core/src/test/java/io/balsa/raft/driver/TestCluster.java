@@ -1,15 +1,18 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -28,6 +31,7 @@ final class TestCluster implements AutoCloseable {
   private final RaftConfig config;
   private final Supplier<ListMachine> machines;
   private final Map<NodeId, Member> members = new TreeMap<>();
+  private final List<RaftHost> hosts = new ArrayList<>();
 
   /** The number of times that each message is sent; 0 drops it. */
   volatile ToIntFunction<Message> copiesPerMessage = message -> 1;
@@ -85,6 +89,21 @@ final class TestCluster implements AutoCloseable {
     member.machine =
         member.machine instanceof ListMachine.Durable ? member.machine : machines.get();
     member.node = start(member.id, member.machine, member.logStore, member.snapshots);
+  }
+
+  /** Restarts a member with durable state as a group of a host, so that closing its node closes only the group. */
+  void restartOnHost(Member member) {
+    GroupId group = member.node.status().group();
+    member.node.close();
+    RaftHost host =
+        RaftHost.builder(member.id)
+            .logStore(member.disk.reopen())
+            .snapshotStore(member.snapshots.reopen())
+            .transport(network.transport(member.id))
+            .config(config)
+            .start();
+    hosts.add(host);
+    member.node = host.openGroup(group, member.machine, IDS);
   }
 
   /** Starts a node with empty disks that is not yet a member of the cluster. */
@@ -184,6 +203,7 @@ final class TestCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    hosts.forEach(RaftHost::close);
     members.values().forEach(member -> member.node.close());
   }
 }
