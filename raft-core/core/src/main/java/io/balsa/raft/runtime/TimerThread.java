@@ -7,6 +7,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 
 /** The thread "balsa-timer", which passes tasks to their lanes when they are due. Thread-safe. */
 final class TimerThread {
@@ -15,6 +17,8 @@ final class TimerThread {
    * otherwise keep a thread each alive.
    */
   private static final long PATIENCE_NANOS = Duration.ofMillis(3).toNanos();
+
+  private static final long RETRY_NANOS = Duration.ofMillis(10).toNanos();
 
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(
@@ -37,24 +41,35 @@ final class TimerThread {
   Future<?> schedule(Duration delay, Executor lane, Runnable task) {
     long nanos = TimeUnit.NANOSECONDS.convert(delay);
     long dueAt = System.nanoTime() + nanos;
-    return thread.schedule(() -> pass(lane, task, dueAt), nanos, TimeUnit.NANOSECONDS);
+    AtomicBoolean started = new AtomicBoolean();
+    CountDownLatch ended = new CountDownLatch(1);
+    // A lane can fail after it has accepted a task, and then receives it twice.
+    Runnable once =
+        () -> {
+          if (!started.getAndSet(true)) {
+            task.run();
+            ended.countDown();
+          }
+        };
+    return thread.schedule(() -> pass(lane, once, ended, dueAt), nanos, TimeUnit.NANOSECONDS);
   }
 
-  private void pass(Executor lane, Runnable task, long dueAt) {
-    try {
-      long leftNanos = previousDueAt + PATIENCE_NANOS - System.nanoTime();
-      var unused = previousEnded.await(leftNanos, TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      return; // The runtime was closed.
+  /** Retries while memory is exhausted, because nobody would notice the loss of a timer. */
+  private void pass(Executor lane, Runnable task, CountDownLatch ended, long dueAt) {
+    while (!thread.isShutdown()) {
+      try {
+        long leftNanos = previousDueAt + PATIENCE_NANOS - System.nanoTime();
+        var unused = previousEnded.await(leftNanos, TimeUnit.NANOSECONDS);
+        lane.execute(task);
+        previousEnded = ended;
+        previousDueAt = dueAt;
+        return;
+      } catch (InterruptedException e) {
+        return; // The runtime was closed.
+      } catch (OutOfMemoryError e) {
+        LockSupport.parkNanos(RETRY_NANOS);
+      }
     }
-    CountDownLatch ended = new CountDownLatch(1);
-    previousEnded = ended;
-    previousDueAt = dueAt;
-    lane.execute(
-        () -> {
-          task.run();
-          ended.countDown();
-        });
   }
 
   void stop() {

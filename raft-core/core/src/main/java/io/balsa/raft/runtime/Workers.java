@@ -38,7 +38,9 @@ final class Workers {
   /** Returns the thread that must be woken, if any. */
   private synchronized @Nullable Worker assign(TaskQueue queue) {
     Worker chosen = null;
-    for (Worker worker : workers) {
+    // No iterator: after an OutOfMemoryError, the queue would wait for its thread forever.
+    for (int i = 0; i < workers.size(); i++) {
+      Worker worker = workers.get(i);
       if (worker.queue == null && worker.hasJustServed(queue)) {
         chosen = worker;
         break;

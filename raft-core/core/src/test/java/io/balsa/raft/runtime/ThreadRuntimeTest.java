@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -39,6 +40,29 @@ final class ThreadRuntimeTest {
     IntStream.range(0, 50_000).forEach(i -> lane.execute(() -> ran.add(i)));
     lane.close();
     assertThat(ran).hasSize(50_000).isSorted();
+  }
+
+  @Test
+  void timerRunsOnceDespiteErrorsBeforeAndAfterItsLaneAcceptsIt() {
+    AtomicInteger attempts = new AtomicInteger();
+    AtomicInteger runs = new AtomicInteger();
+    Executor failing =
+        task -> {
+          if (attempts.incrementAndGet() > 1) {
+            task.run();
+          }
+          if (attempts.get() < 3) {
+            throw new OutOfMemoryError("thrown by the test");
+          }
+        };
+    TimerThread timers = new TimerThread();
+    try {
+      assertThat(timers.schedule(Duration.ZERO, failing, runs::incrementAndGet))
+          .succeedsWithin(Duration.ofSeconds(20));
+      assertThat(runs).hasValue(1);
+    } finally {
+      timers.stop();
+    }
   }
 
   @Test
