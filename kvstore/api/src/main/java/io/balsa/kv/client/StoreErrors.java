@@ -25,7 +25,12 @@ public final class StoreErrors {
     return code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
   }
 
-  /** Returns whether a failed write may have been applied, or may be applied later. Otherwise, it had no effect. */
+  /**
+   * Returns whether a failed write may have been applied, or may be applied later. Otherwise, it had no effect.
+   *
+   * <p>This doesn't hold for Lock and Campaign, which write a key and then wait. Whatever their failure, even a denied
+   * permission, the key may remain until its lease ends. Revoke the lease to remove it.
+   */
   public static boolean isOutcomeUnknown(Throwable failure) {
     Metadata trailers = Status.trailersFromThrowable(failure);
     if (trailers != null && trailers.containsKey(NOT_SENT)) {

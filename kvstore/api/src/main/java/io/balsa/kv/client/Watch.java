@@ -7,6 +7,7 @@ import io.balsa.kv.proto.WatchResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -25,6 +26,7 @@ public final class Watch implements AutoCloseable {
   private final WatchCreateRequest create;
   private final BiConsumer<Watch, WatchResponse> listener;
   private final boolean resumes;
+  private final Context caller = Context.current();
   private final CompletableFuture<Watch> created = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -126,6 +128,13 @@ public final class Watch implements AutoCloseable {
     }
   }
 
+  /** A member cancels the stream of a slow reader if it needs the memory. Failures in this process have a cause. */
+  private boolean isCancelledByMember(Status status) {
+    return status.getCode() == Status.Code.CANCELLED
+        && status.getCause() == null
+        && !caller.isCancelled();
+  }
+
   /** While a watch catches up, the header that etcd sends has a newer revision than the events. */
   private static long deliveredThrough(WatchResponse response) {
     int events = response.getEventsCount();
@@ -157,7 +166,9 @@ public final class Watch implements AutoCloseable {
       Status reason =
           status.isOk() ? Status.UNAVAILABLE.withDescription("the member ended the watch") : status;
       StatusRuntimeException failure = reason.asRuntimeException(trailers);
-      if (resumes && created.isDone() && StoreErrors.isUnavailable(failure)) {
+      if (resumes
+          && created.isDone()
+          && (StoreErrors.isUnavailable(failure) || isCancelledByMember(reason))) {
         CompletableFuture.delayedExecutor(RESUME_DELAY_MILLIS, TimeUnit.MILLISECONDS)
             .execute(Watch.this::open);
       } else {

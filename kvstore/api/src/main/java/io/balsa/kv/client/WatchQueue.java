@@ -70,7 +70,10 @@ public final class WatchQueue implements AutoCloseable {
     return next.get();
   }
 
-  /** Asks for a response with the current revision. The member sends it when it has sent all earlier events. */
+  /**
+   * Asks for a response with the current revision. The member sends it when it has sent all earlier events. The request
+   * is lost if the watch reconnects, so repeat it when {@link #poll} returns null.
+   */
   public void requestProgress() {
     watch.send(
         WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));

@@ -16,6 +16,10 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.link.Links;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.grpc.Server;
@@ -81,6 +85,46 @@ final class StoreClientTest {
       assertThat(writer.put("k", "v").join()).as("the next write").isEqualTo(2);
     } finally {
       failing.shutdownNow();
+    }
+  }
+
+  /** Sends one revision per stream, and then cancels the stream like that of a slow reader. */
+  private static final class CancellingMember extends WatchGrpc.WatchImplBase {
+    @Override
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(WatchRequest request) {
+          WatchResponse.Builder progress = WatchResponse.newBuilder();
+          progress.getHeaderBuilder().setRevision(request.getCreateRequest().getStartRevision());
+          responses.onNext(WatchResponse.newBuilder().setCreated(true).build());
+          responses.onNext(progress.build());
+          responses.onError(Status.CANCELLED.asException());
+        }
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+  }
+
+  @Test
+  void watchResumesWhenTheMemberCancelsItsStream() throws Exception {
+    Server cancelling =
+        NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+            .addService(new CancellingMember())
+            .build()
+            .start();
+    try (StoreClient reader = client("127.0.0.1:" + cancelling.getPort()).build();
+        WatchQueue watch =
+            reader.watchQueue(WatchCreateRequest.newBuilder().setStartRevision(7).build())) {
+      assertThat(watch.take().getHeader().getRevision()).isEqualTo(7);
+      assertThat(watch.take().getHeader().getRevision()).isEqualTo(8);
+    } finally {
+      cancelling.shutdownNow();
     }
   }
 
