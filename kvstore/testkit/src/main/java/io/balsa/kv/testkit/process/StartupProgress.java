@@ -45,11 +45,11 @@ final class StartupProgress {
     return Duration.ofNanos(System.nanoTime() - progressAt);
   }
 
-  /** Returns a line such as {@code waiting for n1, n2 (20 s): n1: waiting for n3 before the first election}. */
+  /** Returns a line such as {@code waiting for n1, n2 to pass a health check (20 s); n1 last logged: became leader}. */
   String describe(Collection<Startup> starting) {
     Startup first = starting.iterator().next();
     return String.format(
-        "waiting for %s (%d s): %s: %s",
+        "waiting for %s to pass a health check (%d s); %s last logged: %s",
         starting.stream().map(Startup::name).collect(Collectors.joining(", ")),
         totalTime().toSeconds(),
         first.name(),

@@ -46,7 +46,7 @@ class StartupTest {
     log(member, "INFO [main] KvServer: became leader");
     assertThat(progress.timeWithoutProgress()).isLessThan(before);
     assertThat(progress.describe(List.of(member)))
-        .isEqualTo("waiting for n1 (0 s): n1: became leader");
+        .isEqualTo("waiting for n1 to pass a health check (0 s); n1 last logged: became leader");
   }
 
   private static void log(Startup member, String line) throws IOException {
