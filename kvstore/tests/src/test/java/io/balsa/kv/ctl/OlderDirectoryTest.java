@@ -29,7 +29,7 @@ final class OlderDirectoryTest {
   @BeforeEach
   void createDirectory() throws IOException {
     member = Files.createDirectory(store.resolve("m0"));
-    Files.writeString(member.resolve("identity"), "balsa-data-format=1\ncrc32c=00000000\n");
+    Files.writeString(member.resolve("identity"), "balsa-data-format=2\ncrc32c=00000000\n");
     FileLogStore.at(member.resolve("log"), 1 << 20).close();
   }
 
@@ -41,7 +41,7 @@ final class OlderDirectoryTest {
 
     assertThatThrownBy(() -> EmbeddedStore.builder().dataDir(store).start().close())
         .isInstanceOf(StartupException.class)
-        .hasMessageContainingAll("has the data format 1", ADVICE)
+        .hasMessageContainingAll("has the data format 2", ADVICE)
         .hasMessageNotContaining("delete");
 
     assertThat(files()).isEqualTo(before);

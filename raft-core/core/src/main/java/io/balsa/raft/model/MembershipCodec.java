@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /** The format of memberships in the log, in snapshots and on the wire. */
 final class MembershipCodec {
-  /** The version that is written. Each version has appended fields, and stores can still contain the earlier ones. */
+  /** Raise the formats of the stores with it. Otherwise, they report an older membership as damage. */
   private static final int VERSION = 5;
 
   private static final int MEMBERS_MAX = 10_000;
@@ -58,7 +58,7 @@ final class MembershipCodec {
     try (DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(encoded.toByteArray()))) {
       int version = in.readByte();
-      if (version < 1 || version > VERSION) {
+      if (version != VERSION) {
         throw new IllegalArgumentException("unknown membership format version " + version);
       }
       Membership membership =
@@ -66,13 +66,11 @@ final class MembershipCodec {
               readNodes(in),
               readNodes(in),
               readNodes(in),
-              version >= 2 ? readNodes(in) : new TreeSet<>(),
-              version >= 3 ? readMap(in, DataInput::readUTF) : new TreeMap<>(),
-              version >= 4 ? readMap(in, DataInput::readInt) : new TreeMap<>(),
-              version >= 4 ? readNodes(in) : new TreeSet<>(),
-              version >= 5
-                  ? new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in))
-                  : Membership.Data.NONE);
+              readNodes(in),
+              readMap(in, DataInput::readUTF),
+              readMap(in, DataInput::readInt),
+              readNodes(in),
+              new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)));
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");

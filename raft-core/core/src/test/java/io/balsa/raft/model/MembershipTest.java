@@ -126,19 +126,6 @@ final class MembershipTest {
         .hasMessage("left has an endpoint, but isn't a member after the change");
   }
 
-  /** The stores would report an unreadable membership as damage, because their own formats are unchanged. */
-  @Test
-  void earlierFormatsAreRead() {
-    Membership membership = new Membership(nodes("a"), nodes(), nodes("b"));
-    Map<Integer, Integer> sizeByVersion = Map.of(1, 19, 2, 23, 3, 27, 4, 35);
-    sizeByVersion.forEach(
-        (version, size) -> {
-          byte[] encoded = Arrays.copyOf(membership.encode().toByteArray(), size);
-          encoded[0] = version.byteValue();
-          assertThat(Membership.decode(Bytes.wrap(encoded))).isEqualTo(membership);
-        });
-  }
-
   @Test
   void formatIsStable() {
     Bytes encoded = new Membership(nodes("a"), nodes(), nodes("b")).encode();

@@ -165,12 +165,12 @@ final class LogRecoveryTableTest {
   @Test
   void rowPOtherFormatIsRejectedWithItsVersion() throws Exception {
     write(1, 3);
-    replaceStore("balsa file log, format 1, id 00000000000000ff\n");
+    replaceStore("balsa file log, format 4, id 00000000000000ff\n");
     assertRejected(
-        "has format 1, written by an older version of Balsa; this version reads only format 4");
-    replaceStore("balsa file log, format 5, id 00000000000000ff\n");
+        "has format 4, written by an older version of Balsa; this version reads only format 5");
+    replaceStore("balsa file log, format 6, id 00000000000000ff\n");
     assertRejected(
-        "has format 5, written by a newer version of Balsa; this version reads only format 4");
+        "has format 6, written by a newer version of Balsa; this version reads only format 5");
     replaceStore("balsa snapshots, format 3, id 00000000000000ff\n");
     assertRejected("contains 'balsa snapshots', not 'balsa file log'");
   }
