@@ -4,9 +4,11 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /**
  * A file system. Thread-safe.
@@ -65,6 +67,20 @@ public interface Disk {
 
   /** Locks a file, and creates it if necessary. Close the result to unlock it. Returns empty if already locked. */
   Optional<Closeable> lock(Path file) throws IOException;
+
+  /** Returns a random id for a new store, which tells its files from those of all other stores. */
+  default long newStoreId() {
+    return new SecureRandom().nextLong();
+  }
+
+  /** Returns the executor that preallocates files, which is rare. By default, each task gets a new thread. */
+  default Executor background() {
+    return task -> {
+      Thread thread = new Thread(task, "balsa-log-spare");
+      thread.setDaemon(true);
+      thread.start();
+    };
+  }
 
   /** Reads a small file completely. */
   default byte[] read(Path file) throws IOException {

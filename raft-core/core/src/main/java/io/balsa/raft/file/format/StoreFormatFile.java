@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -86,7 +85,7 @@ public final class StoreFormatFile {
               + " contains other files of the store"
               + UNCHANGED);
     }
-    file.id = unfinishedId.isPresent() ? unfinishedId.get() : new SecureRandom().nextLong();
+    file.id = unfinishedId.isPresent() ? unfinishedId.get() : disk.newStoreId();
     file.isNew = true;
     // Row L: an existing store.new may not be durable yet, so it is written again. It isn't
     // truncated first, because a crash could then lose the id.

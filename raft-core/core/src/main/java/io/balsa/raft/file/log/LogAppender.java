@@ -30,7 +30,7 @@ final class LogAppender {
   private long segmentBytes;
 
   /** The frames that aren't written to the file yet. They start at offset {@code bufferAt} of the segment. */
-  private ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+  private ByteBuffer buffer = ByteBuffer.allocate(0);
 
   private long bufferAt;
 
@@ -133,7 +133,7 @@ final class LogAppender {
     bufferAt += bytes;
     buffer.clear();
     if (buffer.capacity() > BUFFER_BYTES_KEPT) {
-      buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+      buffer = ByteBuffer.allocate(0);
     }
   }
 
@@ -145,7 +145,8 @@ final class LogAppender {
   private void ensureBuffer(long moreBytes) {
     if (buffer.remaining() < moreBytes) {
       long needed = buffer.position() + moreBytes;
-      int capacity = Math.toIntExact(needed + needed / 4);
+      int capacity =
+          Math.toIntExact(Math.max(needed + needed / 4, Math.min(BUFFER_BYTES, segmentBytes)));
       buffer = ByteBuffer.allocateDirect(capacity).put(buffer.flip());
     }
   }

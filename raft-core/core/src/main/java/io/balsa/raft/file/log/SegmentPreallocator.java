@@ -11,7 +11,6 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -32,28 +31,18 @@ final class SegmentPreallocator implements AutoCloseable {
   private final Path path;
   private final long segmentBytes;
   private final Disk disk;
-  private final Executor executor;
   private final Deque<PreparedFile> recycled = new ArrayDeque<>();
   private CompletableFuture<PreparedFile> next;
 
   /** A preallocated file and its temporary name. The file contains zeros or obsolete records. */
   record PreparedFile(Path path, DiskFile file) {}
 
-  /** Creates a preallocator that fills files on the executor. */
-  SegmentPreallocator(Disk disk, Path directory, long segmentBytes, Executor executor) {
+  SegmentPreallocator(Disk disk, Path directory, long segmentBytes) {
     this.disk = disk;
     this.path = directory.resolve("spare.tmp");
     this.segmentBytes = segmentBytes;
-    this.executor = executor;
     deleteRecycled(directory);
     this.next = make(segmentBytes);
-  }
-
-  /** Runs a task on a new thread. Files are filled rarely, and one at a time. */
-  static void onNewThread(Runnable task) {
-    Thread thread = new Thread(task, "balsa-log-spare");
-    thread.setDaemon(true);
-    thread.start();
   }
 
   /** Deletes recycled files: after a restore from a backup, their old records could become valid again. */
@@ -128,7 +117,8 @@ final class SegmentPreallocator implements AutoCloseable {
   }
 
   private CompletableFuture<PreparedFile> make(long bytes) {
-    return CompletableFuture.supplyAsync(() -> new PreparedFile(path, fill(bytes)), executor);
+    return CompletableFuture.supplyAsync(
+        () -> new PreparedFile(path, fill(bytes)), disk.background());
   }
 
   private DiskFile fill(long bytes) {

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 
@@ -89,11 +88,6 @@ public final class SegmentedLog implements LogStore {
    * @throws StorageException if the directory is in use, corrupt, or not a log; the directory is then left unchanged
    */
   public static SegmentedLog on(Disk disk, Path directory, long segmentBytes) {
-    return on(disk, directory, segmentBytes, SegmentPreallocator::onNewThread);
-  }
-
-  /** Like {@link #on(Disk, Path, long)}, but preallocates segments on the given executor. */
-  static SegmentedLog on(Disk disk, Path directory, long segmentBytes, Executor executor) {
     try (ResourceStack opening = new ResourceStack()) {
       LogDirectory store = opening.with(LogDirectory.open(disk, directory));
       ConcurrentNavigableMap<Long, Segment> segments = store.openSegments();
@@ -106,7 +100,7 @@ public final class SegmentedLog implements LogStore {
       // The preallocator starts only after the recovery, because a node that refuses to start must
       // not write anything.
       SegmentPreallocator spare =
-          opening.with(new SegmentPreallocator(disk, directory, segmentBytes, executor));
+          opening.with(new SegmentPreallocator(disk, directory, segmentBytes));
       SegmentedLog opened =
           new SegmentedLog(store, segments, tailMark, spare, recovery.groups(), end);
       opening.detach();

@@ -1,19 +1,10 @@
 package io.balsa.raft.testkit.disk;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
-import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
 
-/**
- * Wraps a disk and makes its n-th call fail. Calls of every kind are counted. If a flush of a {@link MemoryDisk} fails,
- * the unflushed data never becomes durable, although the next flush reports success. Thread-safe.
- */
-public final class FaultyDisk implements Disk {
+/** Wraps a disk and makes its n-th call fail. Calls of every kind are counted. Thread-safe. */
+public final class FaultyDisk extends InterceptedDisk {
   /** The kinds of failures. */
   public enum Fault {
     /** The call fails with EIO. */
@@ -30,20 +21,11 @@ public final class FaultyDisk implements Disk {
     }
 
     /** Returns the operating system's message. */
-    String message() {
+    public String message() {
       return message;
     }
   }
 
-  private enum Call {
-    INSPECT,
-    CHANGE,
-    READ,
-    WRITE,
-    FORCE
-  }
-
-  private final Disk disk;
   private Fault fault = Fault.SHORT;
   private long failsAt = Long.MAX_VALUE;
   private boolean isPermanent;
@@ -51,7 +33,7 @@ public final class FaultyDisk implements Disk {
   private boolean failed;
 
   public FaultyDisk(Disk disk) {
-    this.disk = disk;
+    super(disk);
   }
 
   /**
@@ -78,19 +60,15 @@ public final class FaultyDisk implements Disk {
     return failed;
   }
 
-  /**
-   * Counts a call, and throws an exception if this call must fail.
-   *
-   * @return whether the call must transfer fewer bytes
-   */
-  private synchronized boolean count(Call call) throws IOException {
+  @Override
+  protected synchronized boolean intercept(Call call) throws IOException {
     calls++;
     if (calls < failsAt || (calls > failsAt && !isPermanent)) {
       return false;
     }
-    boolean moves = call == Call.READ || call == Call.WRITE;
-    boolean mayNeedSpace = call != Call.INSPECT && call != Call.READ;
-    if (fault == Fault.SHORT ? !moves : fault == Fault.FULL && !mayNeedSpace) {
+    boolean moves = call == Call.READ || call == Call.WRITE || call == Call.EXTEND;
+
+    if (fault == Fault.SHORT ? !moves : fault == Fault.FULL && !call.isChange()) {
       return false;
     }
     failed = true;
@@ -98,124 +76,5 @@ public final class FaultyDisk implements Disk {
       return true;
     }
     throw new IOException(fault.message);
-  }
-
-  // ---- Disk
-
-  @Override
-  public DiskFile open(Path file, Access access) throws IOException {
-    count(access == Access.READ ? Call.INSPECT : Call.CHANGE);
-    return new FaultyFile(disk.open(file, access));
-  }
-
-  @Override
-  public boolean exists(Path file) throws IOException {
-    count(Call.INSPECT);
-    return disk.exists(file);
-  }
-
-  @Override
-  public List<String> list(Path directory) throws IOException {
-    count(Call.INSPECT);
-    return disk.list(directory);
-  }
-
-  @Override
-  public void createDirectories(Path directory) throws IOException {
-    count(Call.CHANGE);
-    disk.createDirectories(directory);
-  }
-
-  @Override
-  public void rename(Path from, Path to) throws IOException {
-    count(Call.CHANGE);
-    disk.rename(from, to);
-  }
-
-  @Override
-  public void delete(Path file) throws IOException {
-    count(Call.CHANGE);
-    disk.delete(file);
-  }
-
-  @Override
-  public void deleteAll(Path root) throws IOException {
-    count(Call.CHANGE);
-    disk.deleteAll(root);
-  }
-
-  @Override
-  public void force(Path directory) throws IOException {
-    count(Call.CHANGE);
-    disk.force(directory);
-  }
-
-  @Override
-  public Optional<Closeable> lock(Path file) throws IOException {
-    count(Call.CHANGE);
-    return disk.lock(file);
-  }
-
-  private final class FaultyFile implements DiskFile {
-    private final DiskFile file;
-
-    FaultyFile(DiskFile file) {
-      this.file = file;
-    }
-
-    @Override
-    public int read(ByteBuffer into, long offset) throws IOException {
-      boolean isShort = count(Call.READ);
-      return transfer(into, isShort, part -> file.read(part, offset));
-    }
-
-    @Override
-    public int write(ByteBuffer from, long offset) throws IOException {
-      boolean isShort = count(Call.WRITE);
-      return transfer(from, isShort, part -> file.write(part, offset));
-    }
-
-    @Override
-    public void force() throws IOException {
-      try {
-        count(Call.FORCE);
-      } catch (IOException e) {
-        if (file instanceof MemoryFile cached) {
-          cached.failForce();
-        }
-        throw e;
-      }
-      file.force();
-    }
-
-    @Override
-    public long size() throws IOException {
-      count(Call.INSPECT);
-      return file.size();
-    }
-
-    @Override
-    public void close() throws IOException {
-      file.close();
-      count(Call.INSPECT);
-    }
-  }
-
-  private interface Transfer {
-    int transfer(ByteBuffer part) throws IOException;
-  }
-
-  private static int transfer(ByteBuffer buffer, boolean isShort, Transfer transfer)
-      throws IOException {
-    if (!isShort || buffer.remaining() < 2) {
-      return transfer.transfer(buffer);
-    }
-    int limit = buffer.limit();
-    buffer.limit(buffer.position() + buffer.remaining() / 2);
-    try {
-      return transfer.transfer(buffer);
-    } finally {
-      buffer.limit(limit);
-    }
   }
 }

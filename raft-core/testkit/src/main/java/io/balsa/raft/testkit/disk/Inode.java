@@ -60,6 +60,21 @@ final class Inode {
     pending.add(new Write(offset, bytes, cache.length));
   }
 
+  /** Flips a bit before the trailing zeros, and returns whether there is one. */
+  synchronized boolean flipBit(SplittableRandom random) {
+    int used = Math.min(cache.length, durable.length);
+    while (used > 0 && cache[used - 1] == 0) {
+      used--;
+    }
+    if (used > 0) {
+      int at = random.nextInt(used);
+      byte bit = (byte) (1 << random.nextInt(Byte.SIZE));
+      cache[at] ^= bit;
+      durable[at] ^= bit;
+    }
+    return used > 0;
+  }
+
   synchronized void truncate() {
     cache = new byte[0];
     pending.add(new Write(0, new byte[0], 0));
@@ -71,7 +86,9 @@ final class Inode {
    */
   synchronized void force() {
     for (Write write : pending) {
-      durable = Arrays.copyOf(durable, write.size());
+      if (write.size() != durable.length) {
+        durable = Arrays.copyOf(durable, write.size());
+      }
       System.arraycopy(write.bytes(), 0, durable, (int) write.offset(), write.bytes().length);
     }
     pending.clear();

@@ -11,11 +11,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -29,10 +32,13 @@ public final class MemoryDisk implements Disk {
    * File names are directory entries. Changes to a directory's entries are pending until the directory is flushed. A
    * power failure may lose any combination of pending changes. A rename is a single change that removes the old name
    * and adds the new one, as POSIX requires. If a power failure loses a directory's own entry, the directory's content
-   * is also lost. Directories can't be renamed.
+   * is also lost. Renames of directories become durable in their order.
    */
   private record Step(Map<Path, Optional<Inode>> names) {}
 
+  private record Move(Path from, Path to) {}
+
+  private final List<Move> pendingMoves = new ArrayList<>();
   private final Map<Path, Inode> names = new TreeMap<>();
   private final Map<Path, Inode> durableNames = new TreeMap<>();
   private final List<Step> pending = new ArrayList<>();
@@ -97,6 +103,9 @@ public final class MemoryDisk implements Disk {
         after.durableDirectories.add(directory);
       }
     }
+    for (int i = pendingMoves.size() - 1; i >= 0 && !all && (none || random.nextBoolean()); i--) {
+      after.moveTree(pendingMoves.get(i).to(), pendingMoves.get(i).from());
+    }
     after.dropOrphans();
     return after;
   }
@@ -115,9 +124,15 @@ public final class MemoryDisk implements Disk {
       step.names().forEach((p, inode) -> copied.put(p, inode.map(i -> copy(copies, i))));
       after.pending.add(new Step(copied));
     }
+    after.pendingMoves.addAll(pendingMoves);
     after.directories.addAll(directories);
     after.durableDirectories.addAll(durableDirectories);
     return after;
+  }
+
+  /** Like {@link #killProcess}, but changes this disk. */
+  public synchronized void releaseLocks() {
+    locked.clear();
   }
 
   private static Inode copy(Map<Inode, Inode> copies, Inode inode) {
@@ -167,7 +182,18 @@ public final class MemoryDisk implements Disk {
     durableNames.remove(file);
   }
 
+  /** Flips a random bit of an existing file, before its trailing zeros. Returns whether there is such a bit. */
+  public synchronized boolean flipBit(Path file, SplittableRandom random) {
+    return Objects.requireNonNull(names.get(file)).flipBit(random);
+  }
+
   // ---- Disk
+
+  /** Runs tasks at once, so that the order of all changes is reproducible. */
+  @Override
+  public Executor background() {
+    return Runnable::run;
+  }
 
   @Override
   public synchronized DiskFile open(Path file, Access access) throws IOException {
@@ -210,6 +236,7 @@ public final class MemoryDisk implements Disk {
       return;
     }
     createDirectories(directory.getParent());
+    forceMovesIn(directory.getParent());
     if (!directories.contains(directory)) {
       change();
       directories.add(directory);
@@ -222,9 +249,49 @@ public final class MemoryDisk implements Disk {
 
   @Override
   public synchronized void rename(Path from, Path to) throws IOException {
+    if (directories.contains(from)) {
+      if (exists(to) && !list(to).isEmpty()) {
+        throw new IOException(to + ": Directory not empty");
+      }
+      change();
+      moveTree(from, to);
+      pendingMoves.add(new Move(from, to));
+      return;
+    }
     Inode inode = inode(from);
     change();
     apply(Map.of(from, Optional.empty(), to, Optional.of(inode)));
+  }
+
+  /** Moves a directory in the cached and the durable state. Pending changes within it remain pending. */
+  private void moveTree(Path from, Path to) {
+    moveKeys(names, from, to);
+    moveKeys(durableNames, from, to);
+    pending.forEach(step -> moveKeys(step.names(), from, to));
+    for (Set<Path> paths : List.of(directories, durableDirectories)) {
+      move(paths, from, to, (old, renamed) -> paths.add(renamed));
+    }
+  }
+
+  private static <V> void moveKeys(Map<Path, V> map, Path from, Path to) {
+    move(map.keySet(), from, to, (old, renamed) -> map.put(renamed, map.get(old)));
+  }
+
+  private static void move(Set<Path> paths, Path from, Path to, BiConsumer<Path, Path> copy) {
+    paths.removeIf(path -> path.startsWith(to));
+    for (Path path : List.copyOf(paths)) {
+      if (path.startsWith(from)) {
+        copy.accept(path, to.resolve(from.relativize(path)));
+        paths.remove(path);
+      }
+    }
+  }
+
+  private void forceMovesIn(Path directory) {
+    if (pendingMoves.stream()
+        .anyMatch(m -> parent(m.from()).equals(directory) || parent(m.to()).equals(directory))) {
+      pendingMoves.clear();
+    }
   }
 
   @Override
@@ -251,12 +318,13 @@ public final class MemoryDisk implements Disk {
 
   private void apply(Map<Path, Optional<Inode>> step) {
     step.forEach((path, inode) -> put(names, path, inode));
-    pending.add(new Step(step));
+    pending.add(new Step(new TreeMap<>(step)));
   }
 
   @Override
   public synchronized void force(Path directory) {
     change();
+    forceMovesIn(directory);
     pending.removeIf(
         step -> {
           boolean isInDirectory =

@@ -93,7 +93,7 @@ final class CrashingLog {
   }
 
   private SegmentedLog open(MemoryDisk on) {
-    return SegmentedLog.on(on, DIRECTORY, segmentBytes, Runnable::run);
+    return SegmentedLog.on(on, DIRECTORY, segmentBytes);
   }
 
   private static void openAll(SegmentedLog store, List<LogModel> logs) {

@@ -161,7 +161,7 @@ final class LogCorruptionSweepTest {
   }
 
   private static SegmentedLog open(MemoryDisk disk) {
-    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES, Runnable::run);
+    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
   }
 
   private static Damage.Directory files(MemoryDisk disk) throws IOException {

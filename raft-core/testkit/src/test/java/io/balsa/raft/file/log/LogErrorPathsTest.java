@@ -41,7 +41,7 @@ final class LogErrorPathsTest {
     /** Starts the log twice, and each time writes several segments, reads, and compacts. */
     void run() {
       for (int start = 0; start < 2; start++) {
-        SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES, Runnable::run);
+        SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
         try {
           writing = true;
           adopt(repeatIfFull(() -> store.open(GROUP)));
@@ -163,7 +163,7 @@ final class LogErrorPathsTest {
   }
 
   private static void check(LogRun run, MemoryDisk after, String which) {
-    try (SegmentedLog store = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES, Runnable::run)) {
+    try (SegmentedLog store = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES)) {
       RestoredState found = store.open(GROUP);
       LogModel log =
           found.lastIndex() == run.acknowledged.lastIndex()

@@ -59,7 +59,7 @@ final class LogRecoveryTableTest {
   @Test
   void rowBRecordsOfReusedSegmentFileAreIgnored() throws Exception {
     long severalPages = 4 * SEGMENT_BYTES;
-    SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, severalPages, Runnable::run);
+    SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, severalPages);
     store.open(GROUP);
     for (long index = 1; index <= 160; index++) {
       appendOne(store, index);
@@ -70,7 +70,7 @@ final class LogRecoveryTableTest {
     disk = disk.killProcess();
     Bytes before = Bytes.wrap(disk.content(last));
     assertThat(AuditedLog.isIntact(disk, DIRECTORY)).isTrue();
-    try (SegmentedLog found = SegmentedLog.on(disk, DIRECTORY, severalPages, Runnable::run)) {
+    try (SegmentedLog found = SegmentedLog.on(disk, DIRECTORY, severalPages)) {
       assertThat(Bytes.wrap(disk.content(last))).as("recovery does not truncate").isEqualTo(before);
       assertThat(found.open(GROUP).lastIndex()).isEqualTo(160);
     }
@@ -133,7 +133,7 @@ final class LogRecoveryTableTest {
             left.add(begun.losePower(new SplittableRandom(left.size())));
           }
         });
-    SegmentedLog.on(begun, DIRECTORY, SEGMENT_BYTES, Runnable::run).close();
+    SegmentedLog.on(begun, DIRECTORY, SEGMENT_BYTES).close();
     for (MemoryDisk after : left) {
       disk = after;
       assertHolds(0);
@@ -215,7 +215,7 @@ final class LogRecoveryTableTest {
       appendOne(store, 5);
       for (int i = 0; i < 20; i++) {
         MemoryDisk after = disk.losePower(new SplittableRandom(i));
-        try (SegmentedLog found = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES, Runnable::run)) {
+        try (SegmentedLog found = SegmentedLog.on(after, DIRECTORY, SEGMENT_BYTES)) {
           assertThat(found.open(GROUP).lastIndex()).isEqualTo(5);
         }
       }
@@ -225,7 +225,7 @@ final class LogRecoveryTableTest {
   // ---- Helpers
 
   private SegmentedLog open() {
-    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES, Runnable::run);
+    return SegmentedLog.on(disk, DIRECTORY, SEGMENT_BYTES);
   }
 
   /** Leaves the store open, as a killed process would. */

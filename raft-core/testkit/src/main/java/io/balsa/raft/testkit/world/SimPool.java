@@ -1,0 +1,203 @@
+package io.balsa.raft.testkit.world;
+
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A lane or pool of a simulated process. */
+final class SimPool implements RaftRuntime.Lane {
+  final SimProcess process;
+  final String name;
+
+  private final World world;
+  private final int parallelism;
+  private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
+  private final Runnable step = this::step;
+
+  /** The number of simulated threads that are waking up, running or blocked. */
+  private int workers;
+
+  private long busyNanos;
+  private long nextWakeUpNanos;
+  private boolean isShutDown;
+
+  SimPool(SimProcess process, String name, int parallelism) {
+    this.process = process;
+    this.world = process.world();
+    this.name = name;
+    this.parallelism = parallelism;
+  }
+
+  @Override
+  public boolean tryExecute(Runnable task) {
+    if (!isShutDown && process.isAlive()) {
+      tasks.add(task);
+      if (workers < parallelism) {
+        workers++;
+        world.after(process.wakeUpNanos() + nextWakeUpNanos, step);
+        nextWakeUpNanos = 0;
+      }
+    }
+    return !isShutDown;
+  }
+
+  /** Like {@link #execute}, but saves an event if the pool is idle. Only for events outside any task. */
+  void executeNow(Runnable task) {
+    if (workers > 0 || isShutDown || !process.isAlive()) {
+      execute(task);
+    } else {
+      tasks.add(task);
+      workers++;
+      step();
+    }
+  }
+
+  /** Keeps the worker busy after the running task, and delays the next task that finds the pool idle. */
+  void charge(long afterNanos, long beforeNextNanos) {
+    busyNanos += afterNanos;
+    nextWakeUpNanos = beforeNextNanos;
+  }
+
+  boolean defers(Runnable event) {
+    return process.defers(name, event);
+  }
+
+  private void step() {
+    if (!process.isAlive() || defers(step)) {
+      return;
+    }
+    Runnable task = tasks.poll();
+    if (task != null) {
+      run(task);
+    }
+    if (busyNanos > 0 || !tasks.isEmpty()) {
+      world.after(busyNanos + process.wakeUpNanos() / 4, step);
+      busyNanos = 0;
+    } else if (--workers == 0 && isShutDown && process.isAlive()) {
+      run(() -> ended.complete(null));
+    }
+  }
+
+  private void run(Runnable task) {
+    world.scheduler.current = this;
+    try {
+      task.run();
+    } catch (Throwable t) {
+      if (process.isAlive()) {
+        world.fail(t);
+      }
+    } finally {
+      world.scheduler.current = null;
+      var unused = Thread.interrupted();
+    }
+  }
+
+  @Override
+  public int waiting() {
+    return tasks.size();
+  }
+
+  @Override
+  public boolean isCurrent() {
+    return world.scheduler.current == this;
+  }
+
+  @Override
+  public CompletableFuture<Void> shutdown() {
+    isShutDown = true;
+    if (workers == 0 && process.isAlive()) {
+      ended.complete(null);
+    }
+    return ended.copy();
+  }
+
+  @Override
+  public void close() {
+    CompletableFuture<Void> end = shutdown();
+    if (!isCurrent()) {
+      process.join(end);
+    }
+  }
+
+  @Override
+  public RaftRuntime.Timer schedule(Duration delay, Runnable task) {
+    return new SimTimer(delay, task, false);
+  }
+
+  @Override
+  public RaftRuntime.Timer repeat(Duration pause, Runnable task) {
+    return new SimTimer(pause, task, true);
+  }
+
+  /** Moves the timers of a process after its clock has changed. */
+  static void rescheduleTimers(SimProcess process) {
+    for (Runnable event : process.world().queue.pending()) {
+      if (event instanceof SimTimer timer) {
+        timer.rescheduleIfOf(process);
+      }
+    }
+  }
+
+  /** Stays in the event queue when it is cancelled or moved, and then ignores the obsolete event. */
+  private final class SimTimer implements RaftRuntime.Timer, Runnable {
+    private static final long UNSCHEDULED = -1;
+
+    private final Duration delay;
+    private final boolean repeats;
+    private @Nullable Runnable task;
+    private long localDeadline;
+    private long eventAt = UNSCHEDULED;
+
+    SimTimer(Duration delay, Runnable task, boolean repeats) {
+      this.delay = delay;
+      this.task = task;
+      this.repeats = repeats;
+      start();
+    }
+
+    private void start() {
+      localDeadline = process.deadline(delay);
+      scheduleEvent();
+    }
+
+    private void scheduleEvent() {
+      long at = Math.max(world.now(), process.clock.virtualTime(localDeadline));
+      if (at != eventAt && task != null) {
+        eventAt = at;
+        world.after(at - world.now(), this);
+      }
+    }
+
+    void rescheduleIfOf(SimProcess changed) {
+      if (changed == process && eventAt != UNSCHEDULED) {
+        scheduleEvent();
+      }
+    }
+
+    @Override
+    public void run() {
+      if (task != null && eventAt == world.now()) {
+        eventAt = UNSCHEDULED;
+        executeNow(this::expire);
+      }
+    }
+
+    private void expire() {
+      if (task != null && !isShutDown) {
+        task.run();
+        if (repeats) {
+          start();
+        }
+      }
+    }
+
+    @Override
+    public void cancel() {
+      task = null;
+    }
+  }
+}

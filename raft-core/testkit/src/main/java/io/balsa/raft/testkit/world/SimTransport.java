@@ -1,0 +1,127 @@
+package io.balsa.raft.testkit.world;
+
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.Transport;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Raft's transport on the simulated network. Each message is a packet, including the chunks of snapshots. Subclasses can
+ * observe messages, resolve addresses and refuse peers.
+ */
+public class SimTransport implements Transport {
+  private final SimNetwork network;
+  private final SimProcess process;
+  private final NodeId self;
+  private final boolean hasIoThread;
+  private final boolean reportsFailures;
+  private final Map<NodeId, String> endpoints = new HashMap<>();
+  private @Nullable Inbound inbound;
+
+  public SimTransport(SimNetwork network, SimProcess process, NodeId self) {
+    this.network = network;
+    this.process = process;
+    this.self = self;
+    this.hasIoThread = network.world.isEnabled("io-thread", 0.75);
+    this.reportsFailures = network.world.isEnabled("refused-connections", 0.5);
+  }
+
+  /** Returns the host of a peer, or null if it is unknown. By default, hosts are named after their nodes. */
+  protected @Nullable String hostOf(NodeId peer) {
+    return peer.value();
+  }
+
+  /** Passes a message to Raft. Called on the lane "io". */
+  protected void receive(Inbound receiver, NodeId from, GroupMessage message) {
+    receiver.onMessages(from, List.of(message));
+  }
+
+  /** Calls Raft on the lane "io" if the transport is open by then, for example to replay a message. */
+  public final void inject(Consumer<Inbound> call) {
+    process.io.execute(() -> ifOpen(call));
+  }
+
+  private void ifOpen(Consumer<Inbound> call) {
+    if (inbound != null) {
+      call.accept(inbound);
+    }
+  }
+
+  @Override
+  public void start(Inbound receiver) {
+    process.checkAlive();
+    inbound = receiver;
+    network.transports.put(process.host(), this);
+  }
+
+  @Override
+  public void setEndpoint(NodeId peer, String endpoint) {
+    endpoints.put(peer, endpoint);
+  }
+
+  @Override
+  public Optional<String> endpoint(NodeId peer) {
+    return Optional.ofNullable(endpoints.get(peer));
+  }
+
+  /** Returns whether the transport has started, and has neither been closed nor crashed. */
+  public final boolean isOpen() {
+    return inbound != null && process.isAlive();
+  }
+
+  @Override
+  public void send(NodeId to, List<GroupMessage> messages) {
+    if (!isOpen()) {
+      return;
+    }
+    String host = hostOf(to);
+    boolean isRefused = host != null && isRefused(host, to);
+    if (isRefused) {
+      network.world.reached("TRUE_HINT");
+      network.world.after(network.delay(), () -> inject(raft -> raft.onPeerUnreachable(to)));
+    }
+    for (GroupMessage message : messages) {
+      long bytes = message.message().sizeBytes();
+      if (host == null
+          || isRefused
+          || !network.send(process, host, bytes, () -> arrive(host, to, message))) {
+        inject(raft -> raft.onDiscarded(to, message));
+      }
+    }
+  }
+
+  private boolean isRefused(String host, NodeId peer) {
+    return reportsFailures
+        && listener(host, peer) == null
+        && !network.isCut(process.host(), host)
+        && !network.isCut(host, process.host())
+        && network.random.nextInt(4) == 0;
+  }
+
+  private @Nullable SimTransport listener(String host, NodeId node) {
+    SimTransport peer = network.transports.get(host);
+    return peer != null && peer.isOpen() && peer.self.equals(node) ? peer : null;
+  }
+
+  private void arrive(String host, NodeId to, GroupMessage message) {
+    SimTransport peer = listener(host, to);
+    if (peer != null) {
+      peer.process.io.executeNow(() -> peer.ifOpen(raft -> peer.receive(raft, self, message)));
+    }
+  }
+
+  @Override
+  public boolean execute(Runnable task) {
+    return hasIoThread && process.io.tryExecute(task);
+  }
+
+  @Override
+  public void close() {
+    inbound = null;
+  }
+}

@@ -1,0 +1,187 @@
+package io.balsa.raft.testkit.world;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/**
+ * One deterministic run: virtual time, the events in it, and the random numbers that decide them.
+ *
+ * <p>Events run only while the creator of the world is in a blocking method such as {@link #sleep}. Events and the tasks
+ * of {@link SimProcess processes} may call blocking methods too, at the cost of two thread switches, but must not hold a
+ * lock that another event needs. The first exception of an event ends the run, and the creator's call throws it.
+ */
+public final class World implements AutoCloseable {
+  public static final long MICRO = 1_000;
+  public static final long MILLI = 1_000 * MICRO;
+  public static final long SECOND = 1_000 * MILLI;
+
+  /** A duration that no run reaches, and that can be added to any time without an overflow. */
+  public static final long FOREVER = Long.MAX_VALUE / 8;
+
+  private static final long JOIN_NANOS_MAX = 600 * SECOND;
+
+  final EventQueue queue = new EventQueue();
+  final Scheduler scheduler;
+
+  private final long seed;
+  private final EventTrace trace = new EventTrace(queue);
+  private final FaultSwitches switches;
+  private final Map<String, SplittableRandom> streams = new HashMap<>();
+  private final Map<String, long[]> counters = new HashMap<>();
+
+  public World(long seed) {
+    this(seed, Set.of());
+  }
+
+  /** @param without the names of switches that are off even if the seed selects them */
+  public World(long seed, Set<String> without) {
+    this.seed = seed;
+    this.switches = new FaultSwitches(without);
+    this.scheduler = new Scheduler(queue, trace);
+  }
+
+  // Randomness.
+
+  public long seed() {
+    return seed;
+  }
+
+  /**
+   * Returns a new stream of random numbers, which depends only on the seed, the name, and the number of earlier calls
+   * with this name. Avoid {@code nextGaussian}, {@code nextExponential} and {@code nextDouble} with bounds: their
+   * algorithms differ between JDKs.
+   */
+  public SplittableRandom random(String name) {
+    return streams.computeIfAbsent(name, this::stream).split();
+  }
+
+  private SplittableRandom stream(String name) {
+    return new SplittableRandom(new SplittableRandom(seed).nextLong() + name.hashCode());
+  }
+
+  /**
+   * Returns whether this run uses a kind of fault or load, as the given share of all seeds does. Repeated calls agree.
+   * The shrinker turns such switches off by name.
+   */
+  public boolean isEnabled(String name, double share) {
+    return switches.isEnabled(name, stream("switch " + name).nextDouble() < share);
+  }
+
+  public FaultSwitches switches() {
+    return switches;
+  }
+
+  // Time.
+
+  /** Returns the nanoseconds since the start of the run. */
+  public long now() {
+    return queue.now();
+  }
+
+  /** Schedules an event that belongs to no process. Events with the same time run in the order of these calls. */
+  public void after(long delayNanos, Runnable event) {
+    queue.after(delayNanos, event);
+  }
+
+  /** Blocks while the time passes. */
+  public void sleep(long nanos) {
+    var unused = await(new CompletableFuture<>(), nanos);
+  }
+
+  /** Blocks until the future is complete or the time has passed. Returns whether it is complete, normally or not. */
+  public boolean await(CompletableFuture<?> future, long timeoutNanos) {
+    return scheduler.await(future, timeoutNanos);
+  }
+
+  /** Blocks until the condition holds, which is tested every 10 ms. Returns false if the time has passed before. */
+  public boolean await(BooleanSupplier condition, long timeoutNanos) {
+    CompletableFuture<Boolean> holds = new CompletableFuture<>();
+    poll(condition, now() + timeoutNanos, holds);
+    return await(holds, FOREVER) && holds.join();
+  }
+
+  private void poll(BooleanSupplier condition, long deadline, CompletableFuture<Boolean> result) {
+    boolean holds = condition.getAsBoolean();
+    if (holds || now() >= deadline) {
+      result.complete(holds);
+    } else {
+      after(Math.min(10 * MILLI, deadline - now()), () -> poll(condition, deadline, result));
+    }
+  }
+
+  /** Like {@link CompletableFuture#join}. The run fails if the future is incomplete after ten virtual minutes. */
+  @CanIgnoreReturnValue
+  public <T> T join(CompletableFuture<T> future) {
+    if (!await(future, JOIN_NANOS_MAX)) {
+      throw fail(new PropertyViolation("Termination", "a call has blocked for ten minutes"));
+    }
+    return future.join();
+  }
+
+  // Processes.
+
+  /** Starts a process on the host with this name. Each restart is a new process. */
+  public SimProcess newProcess(String host) {
+    return new SimProcess(this, host);
+  }
+
+  /** Returns the process whose task is running on the calling thread, in any world. For loggers. */
+  public static Optional<SimProcess> currentProcess() {
+    return Scheduler.processOfThread();
+  }
+
+  // Results.
+
+  /** Ends the run after the current event, unless it has already failed. Returns the argument. */
+  @CanIgnoreReturnValue
+  public <T extends Throwable> T fail(T failure) {
+    scheduler.fail(failure);
+    return failure;
+  }
+
+  /** Runs a check whose exception must end the run although the caller, such as a future, would swallow it. */
+  public void check(Runnable check) {
+    scheduler.runGuarded(check);
+  }
+
+  /** Sets a check to run after each event. */
+  public void afterEachEvent(Runnable check) {
+    scheduler.afterEachEvent = check;
+  }
+
+  public EventTrace trace() {
+    return trace;
+  }
+
+  /** Returns the number of events so far. */
+  public long events() {
+    return scheduler.events();
+  }
+
+  /** Counts a situation, so that tests can tell whether the runs reach it. */
+  public void reached(String situation) {
+    counters.computeIfAbsent(situation, name -> new long[1])[0]++;
+  }
+
+  /** Returns how often each situation was reached. */
+  public SortedMap<String, Long> reached() {
+    SortedMap<String, Long> counts = new TreeMap<>();
+    counters.forEach((name, count) -> counts.put(name, count[0]));
+    return counts;
+  }
+
+  /** Ends all processes, and releases the threads of blocked tasks. Throws a failure that no call has thrown yet. */
+  @Override
+  public void close() {
+    scheduler.close();
+  }
+}

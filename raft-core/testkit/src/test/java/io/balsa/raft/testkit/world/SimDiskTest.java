@@ -1,0 +1,94 @@
+package io.balsa.raft.testkit.world;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.DiskFile;
+import io.balsa.raft.testkit.disk.MemoryDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What survives which fault of a simulated disk. */
+final class SimDiskTest {
+  private static final Path DIRECTORY = Path.of("/data");
+  private static final Path FILE = DIRECTORY.resolve("file");
+
+  private final World world = new World(1);
+  private final SimDisk disk = new SimDisk(world, "a");
+  private final SimProcess process = world.newProcess("a");
+  private final Disk mounted = disk.mount(process);
+
+  @BeforeEach
+  void createFile() throws IOException {
+    mounted.createDirectories(DIRECTORY);
+    mounted.replace(DIRECTORY, "file", new byte[] {1});
+  }
+
+  @Test
+  void crashedProcessChangesNothingAndLosesItsLocks() throws IOException {
+    assertThat(mounted.lock(FILE)).isPresent();
+    disk.beforeChange(1, process::crash);
+
+    assertThatThrownBy(() -> mounted.delete(FILE)).isInstanceOf(ProcessKilled.class);
+    assertThatThrownBy(() -> mounted.deleteAll(FILE)).isInstanceOf(ProcessKilled.class);
+
+    Disk next = disk.mount(world.newProcess("a"));
+    assertThat(next.read(FILE)).containsExactly(1);
+    assertThat(next.lock(FILE)).isPresent();
+  }
+
+  @Test
+  void powerFailureLosesOnlyUnflushedChanges() throws IOException {
+    DiskFile file = mounted.open(FILE, Disk.Access.WRITE);
+    file.writeFully(ByteBuffer.wrap(new byte[] {2}), 0);
+    mounted.rename(DIRECTORY, Path.of("/moved"));
+    MemoryDisk unflushed = disk.copy();
+    file.force();
+    mounted.force(Path.of("/"));
+
+    assertThat(afterPowerFailures(disk.copy())).containsOnly("moved 2");
+    assertThat(afterPowerFailures(unflushed))
+        .containsOnly("data 1", "data 2", "moved 1", "moved 2");
+  }
+
+  private List<String> afterPowerFailures(MemoryDisk before) throws IOException {
+    List<String> outcomes = new ArrayList<>();
+    for (int i = 0; i < 50; i++) {
+      disk.restore(before);
+      disk.losePower();
+      Path file = disk.files().files().get(0);
+      outcomes.add(file.getName(0) + " " + disk.files().content(file)[0]);
+    }
+    return outcomes;
+  }
+
+  @Test
+  void fullDiskAllowsDeletionsAndRecovers() throws IOException {
+    disk.fill(World.SECOND);
+    mounted.delete(FILE);
+    assertThatThrownBy(() -> mounted.replace(DIRECTORY, "file", new byte[] {2}))
+        .hasMessageContaining("No space");
+
+    world.sleep(World.SECOND);
+    mounted.replace(DIRECTORY, "file", new byte[] {2});
+
+    assertThat(mounted.read(FILE)).containsExactly(2);
+  }
+
+  @Test
+  void stalledDiskHoldsTheLaneThatFlushes() {
+    disk.stall(World.SECOND);
+    process.io().execute(() -> FileLogStore.on(mounted, Path.of("/log"), 4096).close());
+
+    assertThat(world.join(CompletableFuture.supplyAsync(world::now, process.io())))
+        .isBetween(World.SECOND, 2 * World.SECOND);
+  }
+}
