@@ -25,11 +25,7 @@ module io.balsa.raft {
   exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
-  exports io.balsa.raft.file.log to
-      io.balsa.raft.testkit;
   exports io.balsa.raft.protocol to
-      io.balsa.raft.testkit;
-  exports io.balsa.raft.protocol.liveness to
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.quorum to
       io.balsa.raft.testkit;

@@ -2,12 +2,14 @@ package io.balsa.raft;
 
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
+import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
@@ -103,9 +105,11 @@ public final class RaftHost implements AutoCloseable {
     private @Nullable SnapshotStore snapshotStore;
     private @Nullable RaftRuntime runtime;
     private RaftConfig config = RaftConfig.DEFAULT;
+    private CoreObserver observer;
 
     private Builder(NodeId self) {
       this.self = self;
+      this.observer = new ProtocolLog(self);
     }
 
     /** Sets how the hosts are connected. The host starts and closes the transport. */
@@ -141,6 +145,13 @@ public final class RaftHost implements AutoCloseable {
       return this;
     }
 
+    /** Replaces the protocol's trace log. Only for Balsa's test kit, because {@code CoreObserver} isn't exported. */
+    @SuppressWarnings("exports")
+    public Builder observer(CoreObserver observer) {
+      this.observer = observer;
+      return this;
+    }
+
     /**
      * Starts the host. If the transport can't start, the transport and the stores are closed.
      *
@@ -164,6 +175,7 @@ public final class RaftHost implements AutoCloseable {
               required(logStore, "logStore"),
               required(snapshotStore, "snapshotStore"),
               on,
+              observer,
               onEnd));
     }
 

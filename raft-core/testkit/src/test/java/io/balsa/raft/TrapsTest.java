@@ -3,7 +3,6 @@ package io.balsa.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.testkit.simulator.Coverage;
-import io.balsa.raft.testkit.simulator.PlantedBug;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,7 +130,6 @@ final class TrapsTest {
   private static boolean isBugOrFault(String name) throws IOException {
     return Files.readAllLines(KIT.resolve("main/resources/zoo/core-bugs.txt"))
             .contains("=== " + name)
-        || Arrays.stream(PlantedBug.values()).anyMatch(bug -> bug.name().equals(name))
         || Arrays.stream(Coverage.values()).anyMatch(fault -> fault.name().equals(name));
   }
 }

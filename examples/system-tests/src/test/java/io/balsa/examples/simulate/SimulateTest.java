@@ -6,7 +6,6 @@ import io.balsa.kv.testkit.command.Commands;
 import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.SearchLimits;
 import io.balsa.raft.testkit.checker.Verdict;
-import io.balsa.raft.testkit.simulator.PlantedBug;
 import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.simulator.SimulatorSeeds;
@@ -88,9 +87,10 @@ final class SimulateTest {
   @Test
   void failureReportsSeedPropertyAndCommands() {
     StringWriter out = new StringWriter();
-    SimOptions<?> buggy = SimOptions.DEFAULT.withBug(PlantedBug.APPLIER_SKIPS_ENTRY);
+    SimOptions<?> buggy = SimOptions.DEFAULT;
     long seed =
         Stream.iterate(1L, next -> next + 1)
+            .limit(10)
             .filter(next -> new SimulatorSeeds(buggy).run(next, buggy.scope()).isPresent())
             .findFirst()
             .orElseThrow();

@@ -45,8 +45,6 @@ final class GroupApplier<R> {
   /** The read index of a local read. */
   static final long LOCAL = 0;
 
-  private static final int BATCH_ENTRIES_MAX = 1024;
-
   /** The maximum size of a batch. Larger batches keep results alive for longer, which slows garbage collection. */
   private static final long BATCH_BYTES_MAX = 128L << 10;
 
@@ -64,6 +62,7 @@ final class GroupApplier<R> {
   private final GroupMetrics metrics;
   private final Inbox inbox;
   private final RaftRuntime runtime;
+  private final int batchEntriesMax;
 
   /** The submitted work in order. Contains indexes instead of entries, so a long queue needs little memory. */
   private final Queue<Work> queue = new ConcurrentLinkedQueue<>();
@@ -132,6 +131,7 @@ final class GroupApplier<R> {
     this.snapshots = context.snapshots();
     this.inbox = context.host().inbox();
     this.runtime = context.host().runtime();
+    this.batchEntriesMax = context.host().config().applyEntriesMax();
     this.metrics = context.metrics();
     this.compaction = compaction;
     this.applied = applied;
@@ -245,7 +245,7 @@ final class GroupApplier<R> {
   private void applyRange() {
     while (applied.index() < throughIndex && mayApply()) {
       long fromIndex = applied.index() + 1;
-      long toIndex = Math.min(throughIndex + 1, fromIndex + BATCH_ENTRIES_MAX);
+      long toIndex = Math.min(throughIndex + 1, fromIndex + batchEntriesMax);
       List<Entry> batch = log.read(fromIndex, toIndex, BATCH_BYTES_MAX);
       if (batch.isEmpty() && !mayApply()) {
         return;

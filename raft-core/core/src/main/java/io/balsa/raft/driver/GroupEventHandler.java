@@ -35,11 +35,6 @@ import java.util.concurrent.CompletableFuture;
  * unless documented otherwise.
  */
 final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEventHandler<?>> {
-  /** The maximum size of a batch of proposals. The core accepts or rejects a batch as a whole. */
-  private static final long PROPOSE_BYTES_MAX = 1 << 20;
-
-  /** If more committed entries than this are waiting to be applied, proposals are rejected to limit memory use. */
-  private static final long APPLY_GAP_MAX = 50_000;
 
   /**
    * The maximum number of times that messages are queued behind one write. Further messages are dropped, because a write
@@ -170,7 +165,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   // ---- Inputs
 
   void propose(Bytes command, ProposalListener<R> listener, long now) {
-    if (core.commitIndex() - applier.appliedIndex() > APPLY_GAP_MAX
+    if (core.commitIndex() - applier.appliedIndex() > context.host().config().unappliedEntriesMax()
         || (isLogBacklogFull() && core.role() != Role.LEADER)) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
@@ -179,7 +174,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     if (id < 0) {
       return;
     }
-    if (commandBytes + command.size() > PROPOSE_BYTES_MAX) {
+    // The core accepts, forwards or rejects a batch of proposals as a whole.
+    if (commandBytes + command.size() > context.host().config().appendBytesMax()) {
       feedProposals(now);
     }
     if (commands.isEmpty()) {
@@ -301,7 +297,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   }
 
   private void feed(Input input, long now) {
-    ProtocolLog.input(context.host().self(), context.group(), input);
+    context.host().observer().onInput(group(), input);
     core.setLogBacklogFull(isLogBacklogFull());
     core.step(now, input);
   }
@@ -363,9 +359,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
         core.role() == Role.LEADER ? Optional.of(core.term()) : Optional.empty());
     persistCommitHintIfIdle(now);
     Ready ready = core.takeReady();
-    ProtocolLog.ready(context.host().self(), context.group(), ready);
     CoreStatus before = publishedStatus.current();
     CoreStatus status = core.status();
+    context.host().observer().onReady(group(), status, ready);
     // Both come first: messages may go to a new member, and a caller whose request completes must
     // see a status that includes the request.
     updatePeers(status);

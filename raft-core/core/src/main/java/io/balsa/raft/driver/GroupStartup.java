@@ -123,6 +123,7 @@ final class GroupStartup<R> {
             appliedIndex,
             host.runtime().random().nextLong(),
             now);
+    host.observer().onRestored(group, core);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
     EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());
     GroupContext<R> context =

@@ -2,6 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
@@ -23,6 +24,7 @@ record HostContext(
     NodeId self,
     RaftConfig config,
     RaftRuntime runtime,
+    CoreObserver observer,
     HostMemory memory,
     Inbox inbox,
     PeerSender peerSender,

@@ -12,6 +12,7 @@ import io.balsa.raft.model.RaftException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.liveness.HostFailureDetector;
 import io.balsa.raft.spi.LogStore;
@@ -87,6 +88,7 @@ public final class HostDriver implements AutoCloseable {
       LogStore logStore,
       SnapshotStore snapshotStore,
       RaftRuntime runtime,
+      CoreObserver observer,
       Runnable onEnd) {
     this.stopLane = runtime.lane("balsa-stop");
     this.failureHandlers = runtime.pool("balsa-failure-" + self, Integer.MAX_VALUE);
@@ -112,6 +114,7 @@ public final class HostDriver implements AutoCloseable {
             self,
             config,
             runtime,
+            observer,
             memory,
             eventLoop.inbox(),
             peerSender,
@@ -152,9 +155,10 @@ public final class HostDriver implements AutoCloseable {
       LogStore logStore,
       SnapshotStore snapshotStore,
       RaftRuntime runtime,
+      CoreObserver observer,
       Runnable onEnd) {
     HostDriver host =
-        new HostDriver(self, config, transport, logStore, snapshotStore, runtime, onEnd);
+        new HostDriver(self, config, transport, logStore, snapshotStore, runtime, observer, onEnd);
     host.startStallDetector();
     try {
       logStore.claim(self);

@@ -173,7 +173,8 @@ final class LogWriter {
       }
       Failpoints.at(RaftFailpoint.LOG_AFTER_WRITE);
     }
-    onDurable(runtime.nanoTime() - startedAt);
+    // A task of its own, because virtual time passes only between tasks.
+    lane.execute(() -> run(() -> onDurable(runtime.nanoTime() - startedAt)));
   }
 
   private void onDurable(long nanos) {

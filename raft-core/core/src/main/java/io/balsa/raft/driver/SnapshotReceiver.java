@@ -34,7 +34,6 @@ final class SnapshotReceiver {
    * continues even if the leader changes (see SnapshotSender), and the core tells the new leader about it. If no more
    * chunks arrive, the core stops reporting the transfer to the leader, and the leader starts a new one.
    */
-  private static final int QUEUED_CHUNKS_MAX = 8;
 
   /** After this time without a chunk, the transfer is abandoned, so that it doesn't block local snapshots. */
   private static final long SILENCE_MAX_NANOS = Duration.ofMinutes(1).toNanos();
@@ -66,7 +65,7 @@ final class SnapshotReceiver {
     this.host = context.host();
     this.snapshots = context.snapshots();
     this.inbox = context.inbox();
-    this.writes = new SerialQueue(context.executors()::read, QUEUED_CHUNKS_MAX);
+    this.writes = new SerialQueue(context.executors()::read, 2 * host.config().inflightChunksMax());
     this.timeoutNanos = SnapshotTransfer.TIMEOUTS_MAX * host.config().electionTimeoutNanos();
   }
 

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  * asynchronous. Thread-safe.
  */
 final class SnapshotTransfer {
-  private static final int WINDOW_CHUNKS = 4;
+
   private static final String OBSOLETE =
       "the peer rejected the snapshot, or the snapshot is obsolete";
 
@@ -127,7 +127,8 @@ final class SnapshotTransfer {
   private void checkWindow(int timeouts) {
     timer.cancel();
     InstallSnapshotRequest newest = unacknowledged.peekLast();
-    if (newest == null || (!newest.last() && unacknowledged.size() < WINDOW_CHUNKS)) {
+    if (newest == null
+        || (!newest.last() && unacknowledged.size() < host.config().inflightChunksMax())) {
       state = State.SENDING;
       progress.complete(null);
     } else {

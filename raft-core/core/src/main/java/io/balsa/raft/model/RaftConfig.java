@@ -46,9 +46,12 @@ public final class RaftConfig {
   private final long uncommittedBytesMax;
   private final long inboxBytesMax;
   private final long entryCacheBytesMax;
+  private final int applyEntriesMax;
+  private final int unappliedEntriesMax;
   private final long snapshotEveryEntries;
   private final long keepEntries;
   private final int snapshotChunkBytes;
+  private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
   private final int leaseClockDriftPpm;
   private final long quiesceAfterNanos;
@@ -67,9 +70,12 @@ public final class RaftConfig {
     uncommittedBytesMax = builder.uncommittedBytesMax;
     inboxBytesMax = builder.inboxBytesMax;
     entryCacheBytesMax = builder.entryCacheBytesMax;
+    applyEntriesMax = builder.applyEntriesMax;
+    unappliedEntriesMax = builder.unappliedEntriesMax;
     snapshotEveryEntries = builder.snapshotEveryEntries;
     keepEntries = builder.keepEntries;
     snapshotChunkBytes = builder.snapshotChunkBytes;
+    inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
     leaseClockDriftPpm = builder.leaseClockDriftPpm;
     quiesceAfterNanos = builder.quiesceAfter.toNanos();
@@ -137,6 +143,14 @@ public final class RaftConfig {
     return entryCacheBytesMax;
   }
 
+  public int applyEntriesMax() {
+    return applyEntriesMax;
+  }
+
+  public int unappliedEntriesMax() {
+    return unappliedEntriesMax;
+  }
+
   public long snapshotEveryEntries() {
     return snapshotEveryEntries;
   }
@@ -147,6 +161,10 @@ public final class RaftConfig {
 
   public int snapshotChunkBytes() {
     return snapshotChunkBytes;
+  }
+
+  public int inflightChunksMax() {
+    return inflightChunksMax;
   }
 
   public long snapshotBytesPerSecond() {
@@ -180,9 +198,12 @@ public final class RaftConfig {
         .add("uncommittedBytesMax=" + uncommittedBytesMax)
         .add("inboxBytesMax=" + inboxBytesMax)
         .add("entryCacheBytesMax=" + entryCacheBytesMax)
+        .add("applyEntriesMax=" + applyEntriesMax)
+        .add("unappliedEntriesMax=" + unappliedEntriesMax)
         .add("snapshotEveryEntries=" + snapshotEveryEntries)
         .add("keepEntries=" + keepEntries)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
+        .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
         .add("leaseClockDriftPpm=" + leaseClockDriftPpm)
         .add("quiesceAfter=" + Duration.ofNanos(quiesceAfterNanos))
@@ -207,9 +228,12 @@ public final class RaftConfig {
     private long uncommittedBytesMax = 64 * MIB;
     private long inboxBytesMax = 64 * MIB;
     private long entryCacheBytesMax = 64 * MIB;
+    private int applyEntriesMax = 1024;
+    private int unappliedEntriesMax = 50_000;
     private long snapshotEveryEntries = 10_000;
     private long keepEntries = 5_000;
     private int snapshotChunkBytes = 256 * KIB;
+    private int inflightChunksMax = 4;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
     private int leaseClockDriftPpm;
     private Duration quiesceAfter = Duration.ofSeconds(10);
@@ -312,6 +336,18 @@ public final class RaftConfig {
       return this;
     }
 
+    /** The maximum number of entries in one call of the state machine. Default: 1,024. */
+    public Builder applyEntriesMax(int value) {
+      applyEntriesMax = value;
+      return this;
+    }
+
+    /** A node rejects proposals while more committed entries than this wait for its state machine. Default: 50,000. */
+    public Builder unappliedEntriesMax(int value) {
+      unappliedEntriesMax = value;
+      return this;
+    }
+
     /** The number of applied entries after which a new snapshot is taken. Default: 10,000. */
     public Builder snapshotEveryEntries(long value) {
       snapshotEveryEntries = value;
@@ -330,6 +366,12 @@ public final class RaftConfig {
     /** The size of the chunks in which a snapshot is sent. Default: 256 KiB. */
     public Builder snapshotChunkBytes(int value) {
       snapshotChunkBytes = value;
+      return this;
+    }
+
+    /** The maximum number of chunks of a snapshot in flight to one follower. Default: 4. */
+    public Builder inflightChunksMax(int value) {
+      inflightChunksMax = value;
       return this;
     }
 
@@ -383,6 +425,9 @@ public final class RaftConfig {
       positive(appendEntriesMax, "appendEntriesMax");
       positive(inflightAppendsMax, "inflightAppendsMax");
       positive(inflightBytesMax, "inflightBytesMax");
+      positive(applyEntriesMax, "applyEntriesMax");
+      positive(unappliedEntriesMax, "unappliedEntriesMax");
+      positive(inflightChunksMax, "inflightChunksMax");
       require(
           0 <= leaseClockDriftPpm && leaseClockDriftPpm <= LEASE_CLOCK_DRIFT_PPM_MAX,
           "leaseClockDriftPpm must be 0 (no leases) to "

@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
  * <p>The checksum (CRC-32C) covers the group, index, term, kind and payload. It therefore also reveals an entry at the
  * wrong position.
  */
-public final class EntryLayout {
+final class EntryLayout {
   static final int HEADER_BYTES = 17;
 
   private EntryLayout() {}
@@ -31,7 +31,7 @@ public final class EntryLayout {
     return HEADER_BYTES + (long) entry.payload().size();
   }
 
-  public static void write(ByteBuffer out, GroupId group, Entry entry) {
+  static void write(ByteBuffer out, GroupId group, Entry entry) {
     out.putLong(entry.term());
     int checksumAt = out.position();
     out.putInt(0);

@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Reads entries in two steps: {@link #locate} requires the lock of the index, but {@link #read} doesn't. */
-public final class EntryReader {
+final class EntryReader {
   private static final int WINDOW_BYTES = 64 << 10;
 
   private final GroupId group;
@@ -25,13 +25,13 @@ public final class EntryReader {
   private long windowSegment;
   private long windowAt;
 
-  public EntryReader(GroupId group, long fromIndex) {
+  EntryReader(GroupId group, long fromIndex) {
     this.group = group;
     this.fromIndex = fromIndex;
   }
 
   /** Looks up the locations of the entries, and keeps their segments open until {@link #releaseSegments}. */
-  public void locate(GroupIndex index, long toIndex, SortedMap<Long, Segment> all) {
+  void locate(GroupIndex index, long toIndex, SortedMap<Long, Segment> all) {
     locations = new long[(int) (toIndex - fromIndex)];
     for (int i = 0; i < locations.length; i++) {
       locations[i] = index.locationOf(fromIndex + i);
@@ -45,11 +45,11 @@ public final class EntryReader {
     }
   }
 
-  public void releaseSegments() {
+  void releaseSegments() {
     segments.values().forEach(Segment::release);
   }
 
-  public List<Entry> read(long bytesMax) {
+  List<Entry> read(long bytesMax) {
     List<Entry> entries = new ArrayList<>();
     long bytes = 0;
     for (int i = 0; i < locations.length; i++) {

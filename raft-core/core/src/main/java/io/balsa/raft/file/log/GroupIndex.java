@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** An in-memory index of one group's log: metadata and entry locations. {@link SegmentedLog} synchronizes access. */
-public final class GroupIndex {
+final class GroupIndex {
   private final GroupId group;
   private long incarnation;
   private HardState hardState = HardState.INITIAL;
@@ -30,7 +30,7 @@ public final class GroupIndex {
 
   private final TreeMap<Long, MembershipEntry> memberships = new TreeMap<>();
 
-  public GroupIndex(GroupId group) {
+  GroupIndex(GroupId group) {
     this.group = group;
   }
 
@@ -42,19 +42,19 @@ public final class GroupIndex {
     return incarnation;
   }
 
-  public HardState hardState() {
+  HardState hardState() {
     return hardState;
   }
 
-  public SnapshotMeta base() {
+  SnapshotMeta base() {
     return base;
   }
 
-  public long firstIndex() {
+  long firstIndex() {
     return base.index() + 1;
   }
 
-  public long lastIndex() {
+  long lastIndex() {
     return base.index() + locations.size();
   }
 
@@ -64,7 +64,7 @@ public final class GroupIndex {
   }
 
   /** Returns the oldest segment that contains an entry of the group, or {@link Long#MAX_VALUE}. */
-  public long oldestSegment() {
+  long oldestSegment() {
     return locations.isEmpty() ? Long.MAX_VALUE : EntryLocation.segment(locations.get(0));
   }
 
@@ -72,11 +72,11 @@ public final class GroupIndex {
     incarnation = newIncarnation;
   }
 
-  public void setHardState(HardState newHardState) {
+  void setHardState(HardState newHardState) {
     hardState = newHardState;
   }
 
-  public void reset(SnapshotMeta newBase) {
+  void reset(SnapshotMeta newBase) {
     base = newBase;
     locations.clear();
     terms.clear();
@@ -97,7 +97,7 @@ public final class GroupIndex {
   }
 
   /** Removes all entries at or after the index of the new entry, and then adds the new entry. */
-  public void append(Entry entry, long location) {
+  void append(Entry entry, long location) {
     Invariant.check(
         base.index() < entry.index() && entry.index() <= lastIndex() + 1,
         "%s: entry %s leaves a gap after %d",
@@ -133,7 +133,7 @@ public final class GroupIndex {
     }
   }
 
-  public void compact(SnapshotMeta newBase) {
+  void compact(SnapshotMeta newBase) {
     if (newBase.index() <= base.index()) {
       return;
     }

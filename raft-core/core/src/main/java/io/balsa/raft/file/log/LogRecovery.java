@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rows K to P are in {@link StoreFormatFile}. docs/internals/recovery.md explains each row and names its test.
  */
-public final class LogRecovery {
+final class LogRecovery {
   private static final int BLOCK_BYTES = 1 << 20;
   private static final String ADVICE =
       ". Nothing was written. Restore the file, or remove this member and add it again, so that the"
@@ -83,8 +83,7 @@ public final class LogRecovery {
 
   private final List<String> notes = new ArrayList<>();
 
-  public LogRecovery(
-      Disk disk, ConcurrentNavigableMap<Long, Segment> segments, TailMark.Point durable) {
+  LogRecovery(Disk disk, ConcurrentNavigableMap<Long, Segment> segments, TailMark.Point durable) {
     this(disk, segments, durable, true);
   }
 
@@ -111,14 +110,14 @@ public final class LogRecovery {
   }
 
   /** The position at which new records must be appended, and the checksum of the last record. */
-  public record End(long offset, int chain) {}
+  record End(long offset, int chain) {}
 
-  public Map<GroupId, GroupIndex> groups() {
+  Map<GroupId, GroupIndex> groups() {
     return groups;
   }
 
   /** Recovers the log. Throws a {@link StorageException} with the file and offset if acknowledged data may be lost. */
-  public End recover() {
+  End recover() {
     checkNumbers();
     End end = null;
     Segment emptySegment = null;

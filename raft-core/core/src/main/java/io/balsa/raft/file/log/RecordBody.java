@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** The format of record bodies: a type, a group, and fields that depend on the type. */
-public final class RecordBody {
-  public enum Type {
+final class RecordBody {
+  enum Type {
     /** Written when a group is opened. Contains the group's new incarnation. */
     OPENED,
     /** A persisted batch: the hard state, the new base if the log was reset, and the entries. */
@@ -36,7 +36,7 @@ public final class RecordBody {
   }
 
   /** The size of the type and the group. */
-  public static final int GROUP_BYTES = 1 + Long.BYTES;
+  static final int GROUP_BYTES = 1 + Long.BYTES;
 
   private static final int FIXED_BYTES = 64;
 
@@ -44,7 +44,7 @@ public final class RecordBody {
 
   // ---- Upper bounds for the sizes of bodies
 
-  public static long sizeOf(PersistBatch batch) {
+  static long sizeOf(PersistBatch batch) {
     long bytes = FIXED_BYTES + sizeOf(batch.hardState().orElse(HardState.INITIAL));
     if (batch.resetTo().isPresent()) {
       bytes += sizeOf(batch.resetTo().get());
@@ -55,25 +55,25 @@ public final class RecordBody {
     return bytes;
   }
 
-  public static long sizeOf(HardState hardState) {
+  static long sizeOf(HardState hardState) {
     return FIXED_BYTES + (long) hardState.votedFor().map(NodeId::value).orElse("").length();
   }
 
-  public static long sizeOf(SnapshotMeta meta) {
+  static long sizeOf(SnapshotMeta meta) {
     return FIXED_BYTES + (long) meta.membership().membership().encode().size();
   }
 
-  public static long sizeOfGroupState(GroupIndex group) {
+  static long sizeOfGroupState(GroupIndex group) {
     return FIXED_BYTES + sizeOf(group.hardState()) + sizeOf(group.base());
   }
 
   // ---- Writing
 
-  public static void begin(ByteBuffer out, Type type, GroupId group) {
+  static void begin(ByteBuffer out, Type type, GroupId group) {
     out.put((byte) type.ordinal()).putLong(group.value());
   }
 
-  public static void write(ByteBuffer out, HardState hardState) {
+  static void write(ByteBuffer out, HardState hardState) {
     out.putLong(hardState.term());
     Bytes votedFor = Bytes.utf8(hardState.votedFor().map(NodeId::value).orElse(""));
     out.put((byte) votedFor.size());
@@ -82,7 +82,7 @@ public final class RecordBody {
     write(out, hardState.commitHint());
   }
 
-  public static void write(ByteBuffer out, SnapshotMeta meta) {
+  static void write(ByteBuffer out, SnapshotMeta meta) {
     write(out, meta.last());
     write(out, meta.membership().id());
     Bytes membership = meta.membership().membership().encode();
@@ -90,12 +90,12 @@ public final class RecordBody {
     membership.writeTo(out);
   }
 
-  public static void write(ByteBuffer out, EntryId id) {
+  static void write(ByteBuffer out, EntryId id) {
     out.putLong(id.term()).putLong(id.index());
   }
 
   /** Writes all fields of a batch except the entries. The flags tell which optional fields are present. */
-  public static void writeBatchHead(ByteBuffer out, PersistBatch batch) {
+  static void writeBatchHead(ByteBuffer out, PersistBatch batch) {
     begin(out, Type.BATCH, batch.group());
     int flags = (batch.hardState().isPresent() ? 1 : 0) | (batch.resetTo().isPresent() ? 2 : 0);
     out.put((byte) flags);
@@ -105,7 +105,7 @@ public final class RecordBody {
     out.putLong(batch.entries().isEmpty() ? 0 : batch.entries().get(0).index());
   }
 
-  public static void writeGroupState(ByteBuffer out, GroupIndex group) {
+  static void writeGroupState(ByteBuffer out, GroupIndex group) {
     begin(out, Type.GROUP_STATE, group.group());
     out.putLong(group.incarnation());
     write(out, group.hardState());

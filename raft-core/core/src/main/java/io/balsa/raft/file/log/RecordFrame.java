@@ -28,15 +28,15 @@ import java.util.zip.CRC32C;
  *       isn't a torn write (trap D3).
  * </ul>
  */
-public final class RecordFrame {
-  public static final int HEADER_BYTES = 24;
+final class RecordFrame {
+  static final int HEADER_BYTES = 24;
   private static final int CHECKSUM_AT = 16;
   private static final int TAG_AT = 20;
 
   private RecordFrame() {}
 
   /** Returns the size of the header and the padded body. */
-  public static long sizeOf(long bodyBytes) {
+  static long sizeOf(long bodyBytes) {
     return HEADER_BYTES + align(bodyBytes);
   }
 
@@ -51,7 +51,7 @@ public final class RecordFrame {
    *     position
    * @return the checksum, which the next frame contains as its {@code chain}
    */
-  public static int seal(
+  static int seal(
       ByteBuffer buffer, int frameAt, Position position, int chain, long durableThrough) {
     int bodyAt = frameAt + HEADER_BYTES;
     int bodyBytes = buffer.position() - bodyAt;

@@ -25,8 +25,8 @@ import java.util.zip.CRC32C;
  *
  * <p>One thread writes, and any thread may read. A deleted segment stays open until its readers have finished.
  */
-public final class Segment {
-  public static final int HEADER_BYTES = 40;
+final class Segment {
+  static final int HEADER_BYTES = 40;
 
   static final int VERSION = 3;
 
@@ -56,12 +56,12 @@ public final class Segment {
   }
 
   /** Creates a segment in a preallocated file, without writing to it. */
-  public static Segment create(Path path, DiskFile file, long storeId, long number) {
+  static Segment create(Path path, DiskFile file, long storeId, long number) {
     return new Segment(path, file, storeId, number);
   }
 
   /** Writes the header. Called after the frames of the head have been written. Doesn't flush. */
-  public void writeHeader(long newHeadEnd) {
+  void writeHeader(long newHeadEnd) {
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     header.putLong(MAGIC).putInt(VERSION).putInt(0).putLong(storeId).putLong(number);
     header.putLong(newHeadEnd);
@@ -136,15 +136,15 @@ public final class Segment {
     return path;
   }
 
-  public long number() {
+  long number() {
     return number;
   }
 
-  public RecordFrame.Position positionOf(long offset) {
+  RecordFrame.Position positionOf(long offset) {
     return new RecordFrame.Position(storeId, number, offset);
   }
 
-  public long size() {
+  long size() {
     try {
       return file.size();
     } catch (IOException e) {
@@ -152,7 +152,7 @@ public final class Segment {
     }
   }
 
-  public void write(ByteBuffer bytes, long offset) {
+  void write(ByteBuffer bytes, long offset) {
     try {
       file.writeFully(bytes, offset);
     } catch (IOException e) {
@@ -160,7 +160,7 @@ public final class Segment {
     }
   }
 
-  public void read(ByteBuffer into, long offset) {
+  void read(ByteBuffer into, long offset) {
     try {
       file.readFully(into, offset);
     } catch (IOException e) {
@@ -169,7 +169,7 @@ public final class Segment {
   }
 
   /** Makes all writes durable. After an exception the store is unusable: a retry can't recover lost data (trap D4). */
-  public void force() {
+  void force() {
     try {
       file.force();
     } catch (IOException e) {

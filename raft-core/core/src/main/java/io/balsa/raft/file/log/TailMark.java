@@ -11,7 +11,7 @@ import java.nio.file.Path;
  * acknowledged data. The mark is written after each flush of the log, but the mark itself is flushed only at a clean
  * stop. It always survives a crash of the process, and usually survives a crash of the machine. Not thread-safe.
  */
-public final class TailMark implements AutoCloseable {
+final class TailMark implements AutoCloseable {
   private static final String NAME = "tail";
   private static final Point BEGINNING = new Point(0, 0);
 
@@ -22,7 +22,7 @@ public final class TailMark implements AutoCloseable {
   }
 
   /** A position in the log. All data before this position is durable. */
-  public record Point(long segment, long offset) {}
+  record Point(long segment, long offset) {}
 
   static TailMark open(Disk disk, Path directory, long storeId) {
     return open(disk, directory, Disk.Access.CREATE, storeId);

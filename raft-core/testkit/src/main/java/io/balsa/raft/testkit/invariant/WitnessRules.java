@@ -33,6 +33,14 @@ public final class WitnessRules implements Property {
 
   @Override
   public void onSent(NodeView from, NodeId to, Message message) {
+    if (message instanceof Message.InstallSnapshotRequest snapshot) {
+      PropertyViolation.check(
+          snapshot.chunk().size() == 0 || !cluster.node(to).isWitness(),
+          this,
+          "%s sends its state to the witness %s",
+          from.id(),
+          to);
+    }
     if (!(message instanceof Message.AppendRequest request) || !cluster.node(to).isWitness()) {
       return;
     }

@@ -237,7 +237,7 @@ final class ClientHistory {
     if (all == null) {
       return;
     }
-    long checksum = checksum(SimApplier.capture(reference));
+    long checksum = checksum(States.capture(reference));
     for (Captured captured : all) {
       check(
           captured.checksum() == checksum,

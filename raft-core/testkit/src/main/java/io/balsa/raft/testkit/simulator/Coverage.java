@@ -26,9 +26,7 @@ public enum Coverage {
   GRACEFUL_STOP,
   PAUSE,
   STROBE,
-  APPLIER_STALL,
-  SENDER_STALL,
-  READER_STALL,
+  LANE_STALL,
   SPLIT,
   ISOLATED,
   ONE_WAY_CUT,
@@ -53,7 +51,7 @@ public enum Coverage {
   /** A forwarded proposal was delivered a second time, possibly to a node that was no longer the leader. */
   PROPOSAL_REPLAYED,
   HALF_OPEN,
-  HALF_OPEN_LOSS,
+
   FLAP,
   RESET,
   /** A message was encoded, which happens only in runs with a {@link WireCodec}. */
@@ -63,6 +61,8 @@ public enum Coverage {
   DISK_STALL,
   TRANSFER_DUE_TO_SLOW_DISK,
   DISK_SLOW,
+  DISK_FULL,
+  STOPPED_BY_DISK_ERROR,
   DRIFT,
   FAST_CLOCK,
   CLOCK_JUMP,
@@ -102,7 +102,10 @@ public enum Coverage {
   /** A snapshot from a leader arrived after that leader's term had ended. */
   SNAPSHOT_OUTLIVED_LEADER,
   SNAPSHOT_INSTALLED,
-  APPEND_DROPPED,
+  /** Entries were read from the disk, because they were no longer cached. */
+  LOG_READ,
+  /** The entries had been compacted or truncated by then. */
+  LOG_READ_TOO_LATE,
   LEADER,
   WRITE_COMMITTED,
   WRITE_REJECTED,

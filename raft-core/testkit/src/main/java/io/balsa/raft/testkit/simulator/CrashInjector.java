@@ -10,13 +10,12 @@ import java.util.function.Consumer;
 
 /** Crashes nodes at chosen points. An armed crash point crashes the first matching node that reaches it. */
 final class CrashInjector {
-  /** Thrown to abort the event during which a node crashes. The event queue catches this exception. */
-  static final class SimulatedCrash extends RuntimeException {
+  /** The exception of a state machine at {@link CrashPoint#STATE_MACHINE_THROWS}. */
+  static final class InjectedFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
-    private static final SimulatedCrash INSTANCE = new SimulatedCrash();
 
-    private SimulatedCrash() {
-      super("simulated", null, false, false);
+    private InjectedFailure() {
+      super("injected by the simulator", null, false, false);
     }
   }
 
@@ -45,7 +44,7 @@ final class CrashInjector {
     traps.clear();
   }
 
-  /** Crashes the node and throws {@link SimulatedCrash} if the crash point is armed for this node. */
+  /** Crashes the node if the crash point is armed for this node. */
   void pass(CrashPoint point, SimNode<?> node) {
     Trap trap = traps.isEmpty() ? null : traps.get(point);
     if (trap == null || !trap.victim().map(node.id()::equals).orElse(true)) {
@@ -53,9 +52,11 @@ final class CrashInjector {
     }
     traps.remove(point);
     crashes.merge(point, 1L, Long::sum);
+    if (point == CrashPoint.STATE_MACHINE_THROWS) {
+      throw new InjectedFailure();
+    }
     node.crash("at " + point);
     trap.afterwards().accept(node.id());
-    throw SimulatedCrash.INSTANCE;
   }
 
   /** Returns how many nodes crashed at each point. */

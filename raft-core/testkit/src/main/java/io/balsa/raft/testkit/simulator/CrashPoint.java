@@ -4,8 +4,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The points at which the simulated driver can crash. There is a crash point between any two states that recovery can
- * distinguish. Most constants name the last step before the crash or the first step that the crash prevents.
+ * The points between the driver and its core, stores, transport and state machine at which a node can crash. Most
+ * constants name the last step before the crash or the first step that it prevents. Nodes also crash between any two tasks,
+ * and before any change of a file.
  */
 public enum CrashPoint {
   // The event loop.
@@ -14,7 +15,6 @@ public enum CrashPoint {
   WRITE_SUBMITTED,
   MESSAGES_PARTLY_SENT,
   MESSAGES_SENT,
-  READY_PROCESSED,
 
   // Submitted batches, by their contents. None of this data is durable yet.
   HARD_STATE_SUBMITTED,
@@ -25,14 +25,13 @@ public enum CrashPoint {
 
   // The disk.
   FLUSH_DONE,
-  FLUSH_PARTLY_REPORTED,
+
   HARD_STATE_DURABLE,
   TRUNCATION_DURABLE,
   RESET_DURABLE,
-  COMPACTION_DURABLE,
+  COMPACTION_DONE,
   MEMBERSHIP_DURABLE,
-  MESSAGES_PARTLY_RELEASED,
-  MESSAGES_RELEASED_NOT_REPORTED,
+  ACKNOWLEDGEMENT_SENT,
   DURABLE_REPORTED,
 
   // Changes of the core's state.
@@ -55,14 +54,13 @@ public enum CrashPoint {
   SNAPSHOT_REPORTED,
 
   // Snapshots sent to and received from peers.
-  SNAPSHOT_READ_FOR_PEER,
   SNAPSHOT_PARTLY_SENT,
+  SNAPSHOT_SENT,
   SNAPSHOT_ARRIVED,
   RECEIVED_STORED_NOT_REPORTED,
   RECEIVED_REPORTED,
   INSTALL_BEGINS,
   INSTALLED_NOT_REPORTED,
-  INSTALL_REPORTED,
 
   // Recovery.
   RECOVERY_BEGINS(Cause.RECOVERY),
@@ -70,19 +68,15 @@ public enum CrashPoint {
   RECOVERY_SNAPSHOT_RESTORED(Cause.RECOVERY),
   RECOVERY_ENDS(Cause.RECOVERY),
 
-  // Errors after which the node stops itself (fail-stop).
-  STATE_MACHINE_THROWS(Cause.STATE_MACHINE),
-  FLUSH_FAILS(Cause.DISK),
-  WRITE_FINDS_NO_SPACE(Cause.DISK),
-  READ_FAILS(Cause.DISK);
+  // An error after which the node stops itself (fail-stop).
+  STATE_MACHINE_THROWS(Cause.STATE_MACHINE);
 
   /** The reasons for a crash. */
   enum Cause {
     KILLED,
     /** The process is killed during recovery. */
     RECOVERY,
-    STATE_MACHINE,
-    DISK
+    STATE_MACHINE
   }
 
   private final Cause cause;

@@ -4,9 +4,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
-import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.testkit.simulator.SimNetwork.Link;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -89,7 +87,7 @@ final class DemotedVoterDiskLoss<S extends StateMachine<?>> {
     SortedSet<NodeId> learners = new TreeSet<>(List.of(roles.demoted().id()));
     MembershipChange change = new MembershipChange(Optional.empty(), voters, learners, false);
     phase.note(roles.leader().id() + " is asked to apply " + change);
-    roles.leader().requests().change(change, outcome -> {});
+    roles.leader().requests().change(change);
   }
 
   private boolean isLearner(NodeId node) {
@@ -115,11 +113,10 @@ final class DemotedVoterDiskLoss<S extends StateMachine<?>> {
     List<NodeId> old = new ArrayList<>(roles.uninformed());
     old.add(roles.demoted().id());
     phase.note(old + " are isolated from the other nodes");
-    List<Link> among = LinkSets.between(roles.uninformed(), List.of(roles.demoted().id()));
-    simulation.network().heal(among::contains);
+    network.reconnect(roles.uninformed(), List.of(roles.demoted().id()));
     network.cutOff(old);
     for (NodeId id : old) {
-      simulation.get(id).feed(new Input.PeerUnreachable(roles.leader().id()));
+      simulation.get(id).reportUnreachable(roles.leader().id());
     }
   }
 

@@ -1,40 +1,51 @@
 package io.balsa.raft.testkit.simulator;
 
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.StateMachine;
-import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
+import io.balsa.raft.testkit.world.World;
 
-/** Makes disks stall, slow down or fail. {@link SimDisk} determines which data survives a crash. */
+/** Makes disks stall, slow down, fill up or fail. */
 final class DiskFaults<S extends StateMachine<?>> {
   private final Simulation<S> simulation;
   private final FaultPhase<S> phase;
-  private final Consumer<NodeId> afterFailure;
 
-  DiskFaults(Simulation<S> simulation, FaultPhase<S> phase, Consumer<NodeId> afterFailure) {
+  DiskFaults(Simulation<S> simulation, FaultPhase<S> phase) {
     this.simulation = simulation;
     this.phase = phase;
-    this.afterFailure = afterFailure;
   }
 
+  /** Stalls the next write, before or after its data has become durable. */
   void stall() {
     SimNode<S> node = phase.interestingNode();
     phase.start(Coverage.DISK_STALL, "the disk of " + node.id() + " stalls");
-    node.disk().stall(phase.between(50, 3_000));
+    long nanos = phase.between(50, 3_000);
+    node.disk().stall(nanos);
+    if (node.isRunning() && phase.random().nextBoolean()) {
+      node.process().stall("balsa-log", nanos);
+    }
   }
 
   /** Temporarily makes flushes 10 to 100 times slower. */
   void slowDown() {
     SimNode<S> node = phase.interestingNode();
     phase.start(Coverage.DISK_SLOW, "the disk of " + node.id() + " is slow");
-    node.disk().slowDown(10 + phase.random().nextInt(90), phase.between(500, 5_000));
+    // Stalls, unlike a long flush, end as soon as the node is healed.
+    long flushNanos =
+        Math.max(5 * World.MILLI, simulation.swarm().writeNanos * phase.random().nextInt(10, 100));
+    phase.repeat(
+        (int) (1 + phase.between(500, 5_000) / flushNanos),
+        flushNanos,
+        () -> node.disk().stall(flushNanos));
   }
 
-  /** Makes the next flush, write or read on any node fail. The affected node stops. */
+  /** Fills a disk for a while. Its node must wait for space and then continue. */
+  void fill() {
+    SimNode<S> node = phase.interestingNode();
+    phase.start(Coverage.DISK_FULL, "the disk of " + node.id() + " is full");
+    node.disk().fill(phase.between(100, 5_000));
+  }
+
+  /** Makes one of the next calls of a disk fail. Its node may stop. */
   void fail() {
-    List<CrashPoint> points = CrashPoint.of(CrashPoint.Cause.DISK);
-    CrashPoint point = points.get(phase.random().nextInt(points.size()));
-    simulation.crashPoints().arm(point, Optional.empty(), afterFailure);
+    phase.interestingNode().disk().failCall(1 + phase.random().nextInt(30));
   }
 }

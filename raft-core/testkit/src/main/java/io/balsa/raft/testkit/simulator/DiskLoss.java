@@ -31,9 +31,9 @@ final class DiskLoss<S extends StateMachine<?>> {
    * @return whether the disk was replaced; false if the cluster might not tolerate the loss
    */
   boolean lose(SimNode<S> node) {
-    simulation.nodes().forEach(SimNode::withdrawChanges);
+
     boolean mayHaveOnlyCopy = simulation.swarm().witnesses > 0 && !node.isWitness();
-    if (node.isRunning() || mayHaveOnlyCopy || !isExpendable(node.id())) {
+    if (!node.isDown() || mayHaveOnlyCopy || !isExpendable(node.id())) {
       return false;
     }
     simulation.trace().note(node.id().value(), "loses its disk");
@@ -45,7 +45,7 @@ final class DiskLoss<S extends StateMachine<?>> {
   private boolean isExpendable(NodeId node) {
     Set<NodeId> lost = new TreeSet<>(blank(simulation));
     lost.add(node);
-    List<Membership> memberships = simulation.possibleMemberships();
+    List<Membership> memberships = simulation.memberships().all();
     // Promotable learners can become voters at any time, so they must keep their disks.
     boolean isKnownToExist =
         simulation.swarm().majorityStarts

@@ -21,6 +21,7 @@ final class FailureReport {
           "jdk.internal.reflect.",
           "io.balsa.raft.session.",
           "io.balsa.raft.spi.",
+          "io.balsa.raft.testkit.simulator.Observed",
           "io.balsa.raft.testkit.simulator.EntryResult",
           "io.balsa.raft.testkit.simulator.SessionCheck",
           "io.balsa.raft.testkit.simulator.SessionClient",

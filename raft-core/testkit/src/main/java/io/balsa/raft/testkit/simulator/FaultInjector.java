@@ -19,7 +19,7 @@ final class FaultInjector<S extends StateMachine<?>> {
     this.process = new ProcessFaults<>(simulation, phase);
     NetworkFaults<S> network = new NetworkFaults<>(simulation, phase);
     this.diskLossBeforeLastStart = new DiskLossBeforeLastStart<>(simulation, phase, network);
-    DiskFaults<S> disk = new DiskFaults<>(simulation, phase, process::restartLater);
+    DiskFaults<S> disk = new DiskFaults<>(simulation, phase);
     ConcurrentLeaderCheck<S> rivals = new ConcurrentLeaderCheck<>(simulation, phase, subject);
     LeadershipFaults<S> leadership = new LeadershipFaults<>(simulation, phase);
     addProcess();
@@ -32,6 +32,7 @@ final class FaultInjector<S extends StateMachine<?>> {
     addIfOn(FaultKind.DISK_STALLS, disk::stall);
     addIfOn(FaultKind.SLOW_DISKS, disk::slowDown);
     addIfOn(FaultKind.DISK_ERRORS, disk::fail);
+    addIfOn(FaultKind.FULL_DISKS, disk::fill);
     if (simulation.swarm().leases()) {
       kinds.addAll(new LeaseFaults<>(simulation, phase, network, rivals).kinds());
     }
@@ -51,13 +52,13 @@ final class FaultInjector<S extends StateMachine<?>> {
         FaultKind.CRASHES,
         process::crashOne,
         process::crashWriter,
-        process::crashWriter,
+        process::crashWithinWrite,
         process::crashAll);
     addIfOn(FaultKind.CRASH_POINTS, process::armCrashPoints, process::armCrashPoints);
     addIfOn(FaultKind.CRASH_LOOPS, process::crashInLoop);
     addIfOn(FaultKind.PAUSES, process::pauseOne);
     addIfOn(FaultKind.STROBES, process::strobe);
-    addIfOn(FaultKind.STALLED_PARTS, process::stallComponent);
+    addIfOn(FaultKind.STALLED_PARTS, process::stallLane);
     addIfOn(FaultKind.BROKEN_STATE_MACHINES, process::breakStateMachine);
     addIfOn(FaultKind.GRACEFUL_STOPS, process::stopGracefully);
     addIfOn(FaultKind.CLOCK_JUMPS, process::jumpClock);
@@ -67,10 +68,10 @@ final class FaultInjector<S extends StateMachine<?>> {
   private void addNetwork(NetworkFaults<S> network) {
     addIfOn(
         FaultKind.PARTITIONS,
-        network::split,
-        network::isolate,
-        network::cutOneWay,
-        network::bridge);
+        network::partition,
+        network::partition,
+        network::partition,
+        network::partition);
     addIfOn(FaultKind.PARTIAL_GRAPHS, network::cutPartially, network::cutPartially);
     addIfOn(FaultKind.LOSS_BURSTS, network::loseMostMessages);
     addIfOn(FaultKind.SLOW_LINKS, network::slowDown);
@@ -98,9 +99,8 @@ final class FaultInjector<S extends StateMachine<?>> {
     }
   }
 
-  /** Prepares the faults that begin before the warm-up. */
-  void prepare() {
-    process.delayFirstStarts();
+  void startNodes() {
+    process.startNodes();
   }
 
   void begin() {

@@ -26,13 +26,14 @@ enum FaultKind {
   HALF_OPEN_LINKS,
   FLAPPING_LINKS,
   CUT_SNAPSHOTS,
-  /** Nodes receive reports that a peer's process has ended. Some of the reports are false. */
+  /** Nodes receive false reports that a peer's process has ended. */
   HINTS,
 
   // Disks.
   DISK_STALLS,
   SLOW_DISKS,
   DISK_ERRORS,
+  FULL_DISKS,
   /** Some crashed nodes restart with a blank disk. */
   LOST_DISKS,
 

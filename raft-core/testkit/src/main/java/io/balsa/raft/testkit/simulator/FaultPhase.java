@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -11,7 +12,7 @@ import java.util.SplittableRandom;
  * phase don't run, because the simulator has started to heal the faults by then.
  */
 final class FaultPhase<S extends StateMachine<?>> {
-  private static final long MILLI = SwarmConfig.MILLI;
+  private static final long MILLI = World.MILLI;
 
   private final Simulation<S> simulation;
   private final SplittableRandom random;
@@ -25,11 +26,17 @@ final class FaultPhase<S extends StateMachine<?>> {
   void end() {
     over = true;
     simulation.crashPoints().disarm();
+    nodes()
+        .forEach(
+            node -> {
+              node.disk().failCall(0);
+              node.disk().beforeChange(0, () -> {});
+            });
   }
 
   void later(long delayNanos, Runnable action) {
     simulation
-        .queue()
+        .world()
         .after(
             delayNanos,
             () -> {
@@ -81,7 +88,7 @@ final class FaultPhase<S extends StateMachine<?>> {
     boolean preferBusy = random.nextBoolean();
     return nodes().stream()
         .filter(
-            node -> preferBusy && node.isRunning() && (node.isLeader() || node.disk().isWriting()))
+            node -> preferBusy && node.isRunning() && (node.isLeader() || node.log().isWriting()))
         .findFirst()
         .orElseGet(this::anyNode);
   }

@@ -1,12 +1,12 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.World;
 
 /** Requests leadership transfers to random targets, including invalid ones. */
 final class LeadershipFaults<S extends StateMachine<?>> {
-  private static final long STORM_EVERY_NANOS = 50 * SwarmConfig.MILLI;
+  private static final long STORM_EVERY_NANOS = 50 * World.MILLI;
 
   private final Simulation<S> simulation;
   private final FaultPhase<S> phase;
@@ -33,7 +33,7 @@ final class LeadershipFaults<S extends StateMachine<?>> {
     if (leader.status().membership().membership().learners().contains(id)) {
       simulation.reached(Coverage.TRANSFER_TO_LEARNER);
     }
-    leader.feed(new Input.TransferLeadership(id));
+    leader.transferLeadership(id);
   }
 
   void storm() {

@@ -1,7 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,14 +112,14 @@ final class LeaseFaults<S extends StateMachine<?>> {
         .ifPresent(
             leader -> {
               simulation.reached(Coverage.DRIFTED_APART);
-              leader.drift(-SimClock.DRIFT_PPM_MAX);
-              allBut(leader).forEach(node -> node.drift(SimClock.DRIFT_PPM_MAX));
+              leader.drift(-SwarmConfig.DRIFT_PPM_MAX);
+              allBut(leader).forEach(node -> node.drift(SwarmConfig.DRIFT_PPM_MAX));
               phase.later(phase.random().nextLong(simulation.swarm().electionNanos), then);
             });
   }
 
   private void reportLeaderFailure(SimNode<S> leader, List<SimNode<S>> nodes) {
-    nodes.forEach(node -> node.feed(new Input.PeerUnreachable(leader.id())));
+    nodes.forEach(node -> node.reportUnreachable(leader.id()));
     rivals.watch();
   }
 
@@ -151,7 +150,7 @@ final class LeaseFaults<S extends StateMachine<?>> {
               if (!others.isEmpty()) {
                 simulation.reached(Coverage.TRANSFER_AND_CUT);
                 NodeId target = others.get(phase.random().nextInt(others.size())).id();
-                leader.feed(new Input.TransferLeadership(target));
+                leader.transferLeadership(target);
                 phase.later(
                     phase.random().nextLong(3 * simulation.swarm().delayNanos),
                     () -> {

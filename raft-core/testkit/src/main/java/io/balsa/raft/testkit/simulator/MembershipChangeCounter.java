@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /** Counts the outcomes of membership changes. */
 final class MembershipChangeCounter {
-  private final SimContext world;
+  private final Simulation<?> simulation;
 
   /** Used only for lookups, never iterated. */
   private final Map<NodeId, EntryId> latestMemberships = new HashMap<>();
@@ -23,8 +23,8 @@ final class MembershipChangeCounter {
   private final Set<NodeId> removed = new TreeSet<>();
   private MembershipEntry committed = new MembershipEntry(EntryId.ZERO, Membership.NONE);
 
-  MembershipChangeCounter(SimContext world) {
-    this.world = world;
+  MembershipChangeCounter(Simulation<?> simulation) {
+    this.simulation = simulation;
   }
 
   /** Called before the batch is written to the node's log. */
@@ -44,12 +44,12 @@ final class MembershipChangeCounter {
 
   private void countAppended(MembershipEntry before, EntryId next, Ready ready) {
     if (!before.membership().isJoint()) {
-      world.reached(
+      simulation.reached(
           wasProposed(next, ready)
               ? Coverage.CHANGE_ACCEPTED
               : Coverage.LEARNER_PROMOTED_AUTOMATICALLY);
     } else if (before.id().term() != next.term()) {
-      world.reached(Coverage.JOINT_LEFT_BY_ANOTHER_LEADER);
+      simulation.reached(Coverage.JOINT_LEFT_BY_ANOTHER_LEADER);
     }
   }
 
@@ -69,9 +69,9 @@ final class MembershipChangeCounter {
             && before.index() > node.cache().base().index()
             && !node.cache().holds(before);
     if (rolledBack) {
-      world.reached(Coverage.CHANGE_ROLLED_BACK);
+      simulation.reached(Coverage.CHANGE_ROLLED_BACK);
     }
-    world
+    simulation
         .invariants()
         .committed()
         .membership()
@@ -84,18 +84,18 @@ final class MembershipChangeCounter {
     Membership now = newest.membership();
     committed = newest;
     if (!now.isVoter(leader.id())) {
-      world.reached(Coverage.LEADER_REMOVED);
+      simulation.reached(Coverage.LEADER_REMOVED);
     }
     before.members().stream().filter(node -> !now.contains(node)).forEach(removed::add);
     for (NodeId node : now.members()) {
       if (removed.remove(node)) {
-        world.reached(Coverage.MEMBER_READDED);
+        simulation.reached(Coverage.MEMBER_READDED);
       }
       if (before.learners().contains(node) && now.voters().contains(node)) {
-        world.reached(Coverage.LEARNER_PROMOTED);
+        simulation.reached(Coverage.LEARNER_PROMOTED);
       }
       if (before.isVoter(node) && !now.isVoter(node)) {
-        world.reached(Coverage.VOTER_DEMOTED);
+        simulation.reached(Coverage.VOTER_DEMOTED);
       }
     }
   }

@@ -1,6 +1,5 @@
 package io.balsa.raft.testkit.simulator;
 
-import io.balsa.raft.Outcome;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
@@ -42,12 +41,11 @@ final class MembershipChurn<S extends StateMachine<?>> {
   /** Stops requesting changes. The leader may still leave a joint configuration or promote learners on its own. */
   void end() {
     isActive = false;
-    simulation.nodes().forEach(SimNode::withdrawChanges);
   }
 
   private void scheduleNext() {
     simulation
-        .queue()
+        .world()
         .after(
             1 + random.nextLong(2 * simulation.swarm().changeEveryNanos),
             () -> {
@@ -65,7 +63,7 @@ final class MembershipChurn<S extends StateMachine<?>> {
     boolean anyone = random.nextInt(8) == 0;
     List<SimNode<S>> candidates =
         simulation.nodes().stream()
-            .filter(node -> node.isRunning() && (anyone || node.isLeader()))
+            .filter(node -> node.isRunning() && !node.isWitness() && (anyone || node.isLeader()))
             .toList();
     return candidates.isEmpty()
         ? Optional.empty()
@@ -170,15 +168,7 @@ final class MembershipChurn<S extends StateMachine<?>> {
 
   private void request(SimNode<S> target, MembershipChange change) {
     simulation.trace().note("operator", "asks " + target.id() + " to apply " + change);
-    target
-        .requests()
-        .change(
-            change,
-            outcome -> {
-              if (outcome instanceof Outcome.Rejected<Object>) {
-                simulation.reached(Coverage.CHANGE_REJECTED);
-              }
-            });
+    target.requests().change(change);
   }
 
   /**

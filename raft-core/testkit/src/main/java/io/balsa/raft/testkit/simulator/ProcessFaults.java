@@ -1,8 +1,8 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -10,11 +10,21 @@ import java.util.TreeMap;
 
 /** Makes nodes crash, stop or pause, and makes clocks jump. */
 final class ProcessFaults<S extends StateMachine<?>> {
-  private static final long MILLI = SwarmConfig.MILLI;
+  private static final long MILLI = World.MILLI;
   private static final long WRITER_CHECK_NANOS = MILLI / 4;
   private static final int WRITER_CHECKS_MAX = 400;
   private static final int CRASH_POINTS_AT_ONCE = 3;
   private static final int DISK_LOST_ONE_IN = 8;
+  private static final List<String> LANES =
+      List.of(
+          "io",
+          "balsa-loop",
+          "balsa-apply",
+          "balsa-apply",
+          "balsa-read",
+          "balsa-snapshot",
+          "balsa-transfer",
+          "balsa-watchdog");
 
   private final Simulation<S> simulation;
   private final FaultPhase<S> phase;
@@ -29,14 +39,15 @@ final class ProcessFaults<S extends StateMachine<?>> {
     this.diskLoss = new DiskLoss<>(simulation);
   }
 
-  /** Stops some initial voters before they have done anything, so that a majority must start the group without them. */
-  void delayFirstStarts() {
+  /** Starts the nodes. Some initial voters may start much later, so that a majority must start the group without them. */
+  void startNodes() {
     int initial = simulation.swarm().nodes;
-    for (SimNode<S> node :
-        phase.nodes().subList(initial - simulation.swarm().lateVoters, initial)) {
-      node.crash("before its first start");
-      phase.later(phase.between(10, 20_000), node::restart);
-    }
+    List<SimNode<S>> late = phase.nodes().subList(initial - simulation.swarm().lateVoters, initial);
+    phase
+        .nodes()
+        .forEach(
+            node ->
+                phase.later(late.contains(node) ? phase.between(10, 20_000) : 0, node::restart));
   }
 
   // Crashes.
@@ -58,7 +69,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
     int start = phase.random().nextInt(phase.nodes().size());
     for (int i = 0; i < phase.nodes().size(); i++) {
       SimNode<S> node = phase.nodes().get((start + i) % phase.nodes().size());
-      if (node.isRunning() && node.disk().isWriting()) {
+      if (node.isRunning() && node.log().isWriting()) {
         crash(node);
         return;
       }
@@ -68,8 +79,14 @@ final class ProcessFaults<S extends StateMachine<?>> {
     }
   }
 
+  /** Crashes a node before one of its next changes of a file, which may be part of its recovery. */
+  void crashWithinWrite() {
+    SimNode<S> node = phase.interestingNode();
+    node.disk().beforeChange(1 + phase.random().nextInt(20), () -> crash(node));
+  }
+
   private void crash(SimNode<S> node) {
-    if (node.isRunning()) {
+    if (!node.isDown()) {
       node.crash("");
       boolean losesDisk = phase.random().nextInt(DISK_LOST_ONE_IN) == 0;
       if (losesDisk && simulation.swarm().has(FaultKind.LOST_DISKS)) {
@@ -79,7 +96,7 @@ final class ProcessFaults<S extends StateMachine<?>> {
     }
   }
 
-  void restartLater(NodeId id) {
+  private void restartLater(NodeId id) {
     phase.later(phase.between(10, 5_000), () -> simulation.get(id).restart());
   }
 
@@ -120,33 +137,17 @@ final class ProcessFaults<S extends StateMachine<?>> {
 
   // Stops and pauses.
 
-  /**
-   * Stops a node gracefully: a leader first transfers its leadership, and all data becomes durable before the node
-   * stops.
-   */
   void stopGracefully() {
     SimNode<S> node = phase.interestingNode();
-    if (node.isRunning()) {
-      phase.note(node.id() + " is stopping gracefully");
-      node.feed(new Input.TransferLeadership(phase.anyNode().id()));
-      phase.later(simulation.swarm().electionNanos / 2, () -> finishStop(node));
-    }
-  }
-
-  private void finishStop(SimNode<S> node) {
-    if (node.isRunning() && !node.isPaused()) {
-      phase.start(Coverage.GRACEFUL_STOP, node.id() + " stops");
-      node.stop();
-      restartLater(node.id());
-    }
+    phase.note(node.id() + " is stopping gracefully");
+    node.stop();
   }
 
   void pauseOne() {
     SimNode<S> node = phase.interestingNode();
     if (node.isRunning() && !node.isPaused()) {
       phase.start(Coverage.PAUSE, node.id() + " is paused");
-      node.pause();
-      phase.later(phase.between(20, 4_000), node::resume);
+      node.process().pause(phase.between(20, 4_000));
     }
   }
 
@@ -159,32 +160,18 @@ final class ProcessFaults<S extends StateMachine<?>> {
         70 * MILLI,
         () -> {
           if (node.isRunning() && !node.isPaused()) {
-            node.pause();
-            phase.later(phase.between(10, 50), node::resume);
+            node.process().pause(phase.between(10, 50));
           }
         });
   }
 
-  /** Blocks one of the node's threads while its other threads continue. */
-  void stallComponent() {
+  /** Blocks one of the node's lanes or pools while the others continue. */
+  void stallLane() {
     SimNode<S> node = phase.interestingNode();
-    if (!node.isRunning()) {
-      return;
-    }
-    long nanos = phase.between(50, 2_000);
-    switch (phase.random().nextInt(3)) {
-      case 0 -> {
-        phase.start(Coverage.APPLIER_STALL, "the applier of " + node.id() + " stalls");
-        node.applier().stall(nanos);
-      }
-      case 1 -> {
-        phase.start(Coverage.SENDER_STALL, "the sender of " + node.id() + " stalls");
-        node.sender().stall(nanos);
-      }
-      default -> {
-        phase.start(Coverage.READER_STALL, "the snapshot reader of " + node.id() + " stalls");
-        node.snapshotReader().begin(nanos);
-      }
+    if (node.isRunning()) {
+      String lane = LANES.get(phase.random().nextInt(LANES.size()));
+      phase.start(Coverage.LANE_STALL, lane + " of " + node.id() + " stalls");
+      node.process().stall(lane, phase.between(50, 2_000));
     }
   }
 

@@ -30,9 +30,9 @@ final class QuiescencePhase<S extends StateMachine<?>> {
 
   void run() {
     // Messages from the fault phase may arrive late and would wake quiescent nodes.
-    simulation.queue().runUntil(Math.max(simulation.queue().now(), simulation.network().emptyAt()));
+    simulation.world().sleep(simulation.network().emptyAt() - simulation.world().now());
     awaitQuiescence();
-    long term = highestTerm();
+    long term = simulation.highestTerm();
     SimNode<S> leader =
         simulation.nodes().stream().filter(SimNode::isLeader).findFirst().orElseThrow();
     SimNode<S> any = simulation.nodes().get(random.nextInt(simulation.nodes().size()));
@@ -52,7 +52,7 @@ final class QuiescencePhase<S extends StateMachine<?>> {
       }
     }
     awaitQuiescence();
-    if (!needsElection && highestTerm() != term) {
+    if (!needsElection && simulation.highestTerm() != term) {
       throw new PropertyViolation("Quiescence", "the leader changed when its group woke up");
     }
   }
@@ -69,7 +69,7 @@ final class QuiescencePhase<S extends StateMachine<?>> {
 
   private void restart(SimNode<S> node) {
     node.crash("to wake the others");
-    pass(random.nextLong(3 * electionNanos()));
+    simulation.world().sleep(random.nextLong(3 * electionNanos()));
     node.restart();
   }
 
@@ -87,38 +87,28 @@ final class QuiescencePhase<S extends StateMachine<?>> {
 
   private void awaitQuiescence() {
     await(
-        () -> simulation.nodes().stream().allMatch(node -> node.status().quiescent()),
+        () ->
+            simulation.nodes().stream()
+                .allMatch(node -> node.isRunning() && node.status().quiescent()),
         "an idle cluster doesn't become quiescent");
   }
 
   private void await(BooleanSupplier condition, String violation) {
-    long deadline =
-        simulation.queue().now()
-            + simulation.swarm().quiesceAfterNanos * 5 / 4
+    long timeout =
+        simulation.swarm().quiesceAfterNanos * 5 / 4
             + elections() * electionNanos() * 5 / 4
             + lateNanos;
-    while (!condition.getAsBoolean()) {
-      if (simulation.queue().now() > deadline) {
-        throw new PropertyViolation("Quiescence", violation);
-      }
-      pass(electionNanos() / 4);
+    if (!simulation.await(condition, timeout)) {
+      throw new PropertyViolation("Quiescence", violation);
     }
   }
 
   /** A group doesn't become quiescent before the voter with the highest priority leads. */
   private int elections() {
-    return simulation.swarm().priorities ? Simulator.PRIORITY_ELECTIONS : ELECTIONS;
-  }
-
-  private void pass(long nanos) {
-    simulation.queue().runUntil(simulation.queue().now() + nanos);
+    return simulation.swarm().priorities ? Run.PRIORITY_ELECTIONS : ELECTIONS;
   }
 
   private long electionNanos() {
     return simulation.swarm().electionNanos;
-  }
-
-  private long highestTerm() {
-    return simulation.nodes().stream().mapToLong(node -> node.status().term()).max().orElse(0);
   }
 }

@@ -43,7 +43,7 @@ final class RefusalCheck<S extends StateMachine<?>> {
       var unused =
           EntryResult.apply(replay, refused.contains(last.id()) ? Entry.noop(last.id()) : last);
     } while (!last.id().equals(entry.id()));
-    if (!Arrays.equals(SimApplier.capture(replay), SimApplier.capture(reference))) {
+    if (!Arrays.equals(States.capture(replay), States.capture(reference))) {
       List<String> texts = StateText.of(List.of(reference, replay));
       throw new PropertyViolation(
           "RefusalHasNoEffect",

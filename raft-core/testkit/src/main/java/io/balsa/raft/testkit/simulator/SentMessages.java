@@ -1,8 +1,9 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.testkit.simulator.SimNetwork.Link;
+import io.balsa.raft.testkit.world.Link;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -11,19 +12,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
-/** A sample of the messages sent during the run, for replays. */
+/** Records messages during the fault phase, to replay them and to interrupt snapshots. */
 final class SentMessages {
   private static final int SAMPLE_SIZE = 100;
   private static final int ONE_IN = 16;
   private static final int READ_RESPONSES_KEPT = 3;
 
-  /**
-   * @param incarnations the sum of both nodes' incarnations when the message was sent. The sum grows when either node
-   *     restarts
-   */
-  record Sent(Link link, Message message, long incarnations) {}
+  /** @param incarnations the sum of both nodes' incarnations when the message was sent */
+  private record Sent(SimNode<?> from, SimNode<?> to, GroupMessage message, long incarnations) {}
 
+  private final Simulation<?> simulation;
   private final SplittableRandom random;
   private final List<Sent> sample = new ArrayList<>();
 
@@ -31,43 +31,49 @@ final class SentMessages {
   private final Map<NodeId, Deque<Sent>> readResponses = new TreeMap<>();
 
   /** The most recent proposal on each link. */
-  private final Map<Link, Message> proposals = new TreeMap<>();
+  private final Map<Link, Sent> proposals = new TreeMap<>();
 
-  SentMessages(SplittableRandom random) {
-    this.random = random;
+  private Consumer<Link> onChunk = link -> {};
+  private long snapshotBytesMax;
+
+  SentMessages(Simulation<?> simulation) {
+    this.simulation = simulation;
+    this.random = simulation.world().random("replays");
   }
 
-  void record(Link link, Message message, long incarnations) {
-    if (message instanceof Message.ReadIndexResponse) {
-      Deque<Sent> newest = readResponses.computeIfAbsent(link.to(), to -> new ArrayDeque<>());
-      newest.addLast(new Sent(link, message, incarnations));
+  void record(SimNode<?> from, SimNode<?> to, GroupMessage message) {
+    if (message.message() instanceof Message.InstallSnapshotRequest chunk) {
+      snapshotBytesMax = Math.max(snapshotBytesMax, chunk.offset());
+    }
+    if (simulation.network().isCalm()) {
+      return;
+    }
+    Sent sent = new Sent(from, to, message, from.incarnation() + to.incarnation());
+    if (message.message() instanceof Message.ReadIndexResponse) {
+      Deque<Sent> newest = readResponses.computeIfAbsent(to.id(), id -> new ArrayDeque<>());
+      newest.addLast(sent);
       if (newest.size() > READ_RESPONSES_KEPT) {
         newest.removeFirst();
       }
+    } else if (message.message() instanceof Message.ProposeRequest) {
+      proposals.put(from.linkTo(to), sent);
+    } else if (message.message() instanceof Message.InstallSnapshotRequest) {
+      onChunk.accept(from.linkTo(to));
+      onChunk = link -> {};
     }
-    if (message instanceof Message.ProposeRequest) {
-      proposals.put(link, message);
+    if (random.nextInt(ONE_IN) == 0) {
+      addToSample(sent);
     }
-    addToSample(link, message, incarnations);
+    if (to.isDown() && simulation.swarm().has(FaultKind.REPLAYS) && random.nextBoolean()) {
+      simulation
+          .world()
+          .after(
+              random.nextLong(2 * simulation.swarm().electionNanos),
+              () -> replay(sent, Coverage.DELIVERED_TO_NEXT_INCARNATION));
+    }
   }
 
-  Optional<Message> proposal(Link link) {
-    return Optional.ofNullable(proposals.get(link));
-  }
-
-  List<Sent> readResponsesTo(NodeId to) {
-    return List.copyOf(readResponses.getOrDefault(to, new ArrayDeque<>()));
-  }
-
-  /**
-   * Adds one in {@link #ONE_IN} messages to the sample. Once the sample is full, each new message replaces a random
-   * message in the sample.
-   */
-  private void addToSample(Link link, Message message, long incarnations) {
-    if (random.nextInt(ONE_IN) > 0) {
-      return;
-    }
-    Sent sent = new Sent(link, message, incarnations);
+  private void addToSample(Sent sent) {
     if (sample.size() < SAMPLE_SIZE) {
       sample.add(sent);
     } else {
@@ -75,9 +81,39 @@ final class SentMessages {
     }
   }
 
-  Optional<Sent> random() {
-    return sample.isEmpty()
-        ? Optional.empty()
-        : Optional.of(sample.get(random.nextInt(sample.size())));
+  /** Returns the highest offset of a snapshot's chunk so far. */
+  long snapshotBytesMax() {
+    return snapshotBytesMax;
+  }
+
+  /** Calls the action once, with the link that carries the next chunk of a snapshot. */
+  void onNextChunk(Consumer<Link> action) {
+    onChunk = action;
+  }
+
+  void replayReadResponses(NodeId to) {
+    readResponses
+        .getOrDefault(to, new ArrayDeque<>())
+        .forEach(old -> replay(old, Coverage.READ_RESPONSE_REPLAYED));
+  }
+
+  void replayProposal(Link link) {
+    Optional.ofNullable(proposals.get(link))
+        .ifPresent(old -> replay(old, Coverage.PROPOSAL_REPLAYED));
+  }
+
+  void replayAny() {
+    if (!sample.isEmpty()) {
+      Sent old = sample.get(random.nextInt(sample.size()));
+      boolean hasRestarted = old.incarnations() < old.from().incarnation() + old.to().incarnation();
+      replay(old, hasRestarted ? Coverage.REPLAY_FROM_EARLIER_INCARNATION : Coverage.REPLAY);
+    }
+  }
+
+  private void replay(Sent old, Coverage kind) {
+    if (!old.to().isDown() && !simulation.network().isCalm()) {
+      simulation.reached(kind);
+      old.to().transport().replay(old.from().id(), old.message());
+    }
   }
 }

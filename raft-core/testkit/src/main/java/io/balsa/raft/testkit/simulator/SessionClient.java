@@ -82,7 +82,7 @@ final class SessionClient<R> implements RaftSession.Timer {
 
   private void scheduleNext() {
     simulation
-        .queue()
+        .world()
         .after(1 + random.nextLong(work.thinkFactor() * simulation.swarm().thinkNanos), this::act);
   }
 
@@ -94,7 +94,7 @@ final class SessionClient<R> implements RaftSession.Timer {
       clockError = random.nextLong(-20 * YEAR_NANOS, 20 * YEAR_NANOS);
     }
     if (stalls && random.nextInt(200) == 0) {
-      stalledUntil = simulation.queue().now() + random.nextLong(2 * limits.ttl().toNanos());
+      stalledUntil = simulation.world().now() + random.nextLong(2 * limits.ttl().toNanos());
     }
     int choice = random.nextInt(300);
     if (session == null || session.ended().isDone()) {
@@ -152,7 +152,7 @@ final class SessionClient<R> implements RaftSession.Timer {
   /** Fails the run in an event of its own, because a future would catch the exception. */
   private void fail(RaftSession<R> failed, Throwable cause) {
     simulation
-        .queue()
+        .world()
         .after(
             1,
             () -> {
@@ -164,20 +164,20 @@ final class SessionClient<R> implements RaftSession.Timer {
 
   @Override
   public long nanoTime() {
-    return simulation.queue().now() + clockError;
+    return simulation.world().now() + clockError;
   }
 
   @Override
   public void after(long nanos, Runnable task) {
-    long now = simulation.queue().now();
-    simulation.queue().after(Math.max(nanos, stalledUntil - now), task);
+    long now = simulation.world().now();
+    simulation.world().after(Math.max(nanos, stalledUntil - now), task);
   }
 
   private CompletableFuture<Outcome<SessionResult<R>>> proposeAnywhere(Bytes attempt) {
     CompletableFuture<Outcome<SessionResult<R>>> future = new CompletableFuture<>();
     choose().ifPresent(node -> propose(attempt, node, future));
     simulation
-        .queue()
+        .world()
         .after(
             1 + random.nextLong(TIMEOUT_ELECTIONS * simulation.swarm().electionNanos),
             () -> future.complete(new Outcome.Unknown<>()));

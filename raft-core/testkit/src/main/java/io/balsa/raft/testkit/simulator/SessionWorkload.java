@@ -64,7 +64,7 @@ public final class SessionWorkload implements SimWorkload<SessionStateMachine<Lo
 
   /** Returns the command's position in the node's ledger, or empty if it wasn't applied. */
   static Optional<Long> position(SimNode<?> node, long command) {
-    SessionStateMachine<?> machine = (SessionStateMachine<?>) node.applier().stateMachine();
+    SessionStateMachine<?> machine = (SessionStateMachine<?>) node.stateMachine();
     return Optional.ofNullable(((Ledger) machine.inner()).positions.get(command));
   }
 

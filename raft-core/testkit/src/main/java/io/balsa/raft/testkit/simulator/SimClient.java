@@ -44,7 +44,7 @@ final class SimClient<S extends StateMachine<?>> {
     current++;
     busy = false;
     long delayNanos = 1 + random.nextLong(simulation.swarm().thinkNanos);
-    simulation.queue().after(simulation.pauseLeftNanos() + delayNanos, this::act);
+    simulation.world().after(simulation.pauseLeftNanos() + delayNanos, this::act);
   }
 
   private void act() {
@@ -85,7 +85,7 @@ final class SimClient<S extends StateMachine<?>> {
     busy = true;
     long operation = current;
     simulation
-        .queue()
+        .world()
         .after(
             TIMEOUT_ELECTIONS * simulation.swarm().electionNanos,
             () -> {
@@ -159,11 +159,11 @@ final class SimClient<S extends StateMachine<?>> {
     scheduleTimeout(() -> unanswered(number, Coverage.READ_FAILED));
     node.requests()
         .read(
-            new PendingRequests.Reader() {
+            new NodeRequests.Reader() {
               @Override
               public void onServed(long appliedIndex) {
                 if (operation == current) {
-                  Object value = subject.observe(node.applier().stateMachine(), number);
+                  Object value = subject.observe(node.stateMachine(), number);
                   simulation.reached(Coverage.READ_SERVED);
                   simulation
                       .listener()

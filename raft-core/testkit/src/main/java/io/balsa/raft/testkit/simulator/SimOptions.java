@@ -13,7 +13,6 @@ import java.util.function.Supplier;
  * The settings of a run apart from its seed. Immutable.
  *
  * @param scope the limits on the run's duration, faults and clients
- * @param bug a bug to plant in the simulated driver, disk or network
  * @param wires creates the transport's codec for each run; half of the seeds send their messages through it
  * @param listener receives the operations of all clients and their results
  * @param textHash whether the run's hash includes the text of each event in addition to its numbers. Including the text
@@ -23,7 +22,6 @@ import java.util.function.Supplier;
 public record SimOptions<S extends StateMachine<?>>(
     SimWorkload<S> subject,
     RunScope scope,
-    Optional<PlantedBug> bug,
     Optional<Supplier<WireCodec>> wires,
     Optional<ClientListener> listener,
     boolean textHash,
@@ -34,25 +32,20 @@ public record SimOptions<S extends StateMachine<?>>(
 
   public static <S extends StateMachine<?>> SimOptions<S> of(SimWorkload<S> subject) {
     return new SimOptions<>(
-        subject, RunScope.FULL, Optional.empty(), Optional.empty(), Optional.empty(), false, false);
+        subject, RunScope.FULL, Optional.empty(), Optional.empty(), false, false);
   }
 
   public SimOptions<S> within(RunScope part) {
-    return new SimOptions<>(subject, part, bug, wires, listener, textHash, comparesStates);
+    return new SimOptions<>(subject, part, wires, listener, textHash, comparesStates);
   }
 
   public SimOptions<S> withFaults(Duration duration) {
     return within(scope.withFaults(duration));
   }
 
-  public SimOptions<S> withBug(PlantedBug planted) {
-    return new SimOptions<>(
-        subject, scope, Optional.of(planted), wires, listener, textHash, comparesStates);
-  }
-
   public SimOptions<S> withWire(Supplier<WireCodec> codecs) {
     return new SimOptions<>(
-        subject, scope, bug, Optional.of(codecs), listener, textHash, comparesStates);
+        subject, scope, Optional.of(codecs), listener, textHash, comparesStates);
   }
 
   /**
@@ -61,15 +54,15 @@ public record SimOptions<S extends StateMachine<?>>(
    */
   public SimOptions<S> withListener(ClientListener newListener) {
     return new SimOptions<>(
-        subject, scope, bug, wires, Optional.of(newListener), textHash, comparesStates);
+        subject, scope, wires, Optional.of(newListener), textHash, comparesStates);
   }
 
   public SimOptions<S> withTextHash() {
-    return new SimOptions<>(subject, scope, bug, wires, listener, true, comparesStates);
+    return new SimOptions<>(subject, scope, wires, listener, true, comparesStates);
   }
 
   SimOptions<S> comparingStates() {
-    return new SimOptions<>(subject, scope, bug, wires, listener, textHash, true);
+    return new SimOptions<>(subject, scope, wires, listener, textHash, true);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.World;
 
 /**
  * A fault scenario: a restarted node starts a read, and then receives responses to reads from before its restart. The
@@ -52,7 +53,7 @@ final class StaleReadResponses<S extends StateMachine<?>> {
   private void readWhenLeaderIsKnown(SimNode<S> node, int checksLeft) {
     if (node.isRunning() && node.status().leader().isPresent() && !reader.isBusy()) {
       reader.read(node, false);
-      phase.later(1, () -> simulation.network().replayReadResponses(node.id()));
+      phase.later(World.MILLI / 4, () -> simulation.sent().replayReadResponses(node.id()));
     } else if (checksLeft > 0) {
       phase.later(
           simulation.swarm().electionNanos / CHECKS_MAX,

@@ -61,7 +61,7 @@ final class StateComparison {
   }
 
   private static long checksum(StateMachine<?> stateMachine) {
-    return ClientHistory.checksum(SimApplier.capture(stateMachine));
+    return ClientHistory.checksum(States.capture(stateMachine));
   }
 
   private boolean isEqual(StateMachine<?> state, long index) {
@@ -125,7 +125,7 @@ final class StateComparison {
       return;
     }
     StateMachine<?> content = stateMachines.get();
-    SimApplier.restore(content, snapshot, written);
+    States.restore(content, snapshot, written);
     List<String> texts = describe(content, snapshot.index(), List.of());
     throw violation(
         node + " wrote a snapshot of entry " + snapshot.last() + " that contains another state",
@@ -152,13 +152,13 @@ final class StateComparison {
    * is then the reason for a difference, and not a command that isn't deterministic.
    */
   private boolean isReproducedBy(SnapshotMeta snapshot, long throughIndex, StateMachine<?> state) {
-    byte[] actual = SimApplier.capture(state);
+    byte[] actual = States.capture(state);
     for (int i = 0; i < REPLAYS_MAX; i++) {
       StateMachine<?> replica = stateMachines.get();
-      SimApplier.restore(replica, snapshot, SimApplier.capture(replay(snapshot.index())));
+      States.restore(replica, snapshot, States.capture(replay(snapshot.index())));
       apply(replica, snapshot.index() + 1, throughIndex);
-      if (!Arrays.equals(SimApplier.capture(replica), actual)
-          || Arrays.equals(SimApplier.capture(replay(throughIndex)), actual)) {
+      if (!Arrays.equals(States.capture(replica), actual)
+          || Arrays.equals(States.capture(replay(throughIndex)), actual)) {
         return false;
       }
     }
@@ -172,9 +172,9 @@ final class StateComparison {
 
   /** Describes the state, the correct state after the entry at {@code index}, and further states. */
   private List<String> describe(StateMachine<?> state, long index, List<StateMachine<?>> more) {
-    byte[] actual = SimApplier.capture(state);
+    byte[] actual = States.capture(state);
     StateMachine<?> correct = replay(index);
-    for (int i = 1; i < REPLAYS_MAX && Arrays.equals(SimApplier.capture(correct), actual); i++) {
+    for (int i = 1; i < REPLAYS_MAX && Arrays.equals(States.capture(correct), actual); i++) {
       correct = replay(index);
     }
     List<StateMachine<?>> states = new ArrayList<>(List.of(state, correct));

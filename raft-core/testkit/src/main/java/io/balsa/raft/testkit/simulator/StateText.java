@@ -30,7 +30,7 @@ final class StateText {
   }
 
   private static String snapshot(StateMachine<?> state) {
-    byte[] snapshot = SimApplier.capture(state);
+    byte[] snapshot = States.capture(state);
     for (byte b : snapshot) {
       if (b < ' ' || b == 127) {
         return "0x" + HexFormat.of().formatHex(snapshot);

@@ -1,5 +1,10 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.testkit.world.FaultSwitches;
+import io.balsa.raft.testkit.world.SimNetwork;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
@@ -12,33 +17,28 @@ import java.util.SplittableRandom;
  * kind would reveal.
  */
 final class SwarmConfig {
-  static final long MILLI = 1_000_000L;
+  private static final long MILLI = World.MILLI;
+
+  /** The maximum clock drift in parts per million. Leader leases are configured with this bound. */
+  static final int DRIFT_PPM_MAX = 100_000;
+
+  final RaftConfig raft;
+  final SimNetwork.Quality network;
 
   final int nodes;
   final long electionNanos;
-  final long heartbeatNanos;
+
   final int appendEntriesMax;
   final long appendBytesMax;
   final int inflightAppendsMax;
-  final long inflightBytesMax;
-  final long uncommittedBytesMax;
-  final boolean batchesProposals;
 
   final int leaseClockDriftPpm;
   final long quiesceAfterNanos;
 
-  final long snapshotEvery;
-  final long keepEntries;
-
   final long delayNanos;
-  final boolean reorders;
-  final double drop;
-  final double duplicate;
-  final double longDelay;
-  final long longDelayNanos;
 
   final long writeNanos;
-  final boolean keepsUnsynced;
+  final boolean powerFailures;
   final long applyNanos;
   final long readEntriesNanos;
 
@@ -59,11 +59,7 @@ final class SwarmConfig {
 
   private final int fastClockIfNoLeases;
 
-  /**
-   * The segment size if the log is stored in the file store's format, or 0 if it is stored only as objects, which is
-   * faster.
-   */
-  final int logBytes;
+  final int segmentBytes;
 
   /** The mean interval between two faults. */
   final long faultEveryNanos;
@@ -95,31 +91,21 @@ final class SwarmConfig {
 
   private final FaultSwitches switches;
 
-  /** @param features the random values for optional features. They don't influence the runs without these features */
-  SwarmConfig(SplittableRandom random, SplittableRandom features, RunScope scope) {
-    switches = new FaultSwitches(scope.without());
+  /** @param hasTinyState whether snapshots have only a few dozen bytes, so that only tiny chunks split them */
+  SwarmConfig(World world, RunScope scope, boolean hasTinyState) {
+    SplittableRandom random = world.random("swarm");
+    switches = world.switches();
     nodes = pick(random, 3, 3, 3, 3, 5, 5, 5, 5, 1, 2, 4, 7);
     electionNanos = random.nextLong(200, 1000) * MILLI;
-    heartbeatNanos = electionNanos / random.nextInt(5, 11);
+
     appendEntriesMax = pick(random, 2, 3, 8, 64);
     appendBytesMax = pick(random, 1 << 20, 1 << 20, 150, 1_000);
     inflightAppendsMax = pick(random, 1, 2, 4, 16);
-    inflightBytesMax = pick(random, 1 << 20, 1 << 20, 100, 3_000);
-    uncommittedBytesMax = pick(random, 100, 1_000, 100_000);
-    batchesProposals = random.nextBoolean();
-    snapshotEvery = random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(5, 60);
-    keepEntries = random.nextBoolean() ? 0 : random.nextLong(20);
+
     delayNanos = random.nextLong(MILLI / 5, electionNanos / 20);
-    reorders = switches.isEnabled("reorders", random.nextBoolean());
-    double dropMax = random.nextBoolean() ? pick(random, 2, 2, 2, 5) / 10.0 : 0;
-    drop = switches.probability("drop", random.nextDouble() * dropMax);
-    duplicate =
-        switches.probability("duplicate", random.nextBoolean() ? random.nextDouble() * 0.2 : 0);
-    longDelay =
-        switches.probability("delay", random.nextBoolean() ? random.nextDouble() * 0.05 : 0);
-    longDelayNanos = random.nextLong(50, 5_000) * MILLI;
+    network = SimNetwork.Quality.random(world, delayNanos);
     writeNanos = pick(random, 100, 1_000, 10_000) * 1_000L;
-    keepsUnsynced = switches.isEnabled("unsynced", random.nextBoolean());
+    powerFailures = switches.isEnabled("power-failures", random.nextInt(4) > 0);
     applyNanos = pick(random, 1, 100, 2_000) * 1_000L;
     readEntriesNanos = random.nextBoolean() ? 0 : MILLI;
     faults = drawFaults(random);
@@ -127,7 +113,7 @@ final class SwarmConfig {
     boolean fast = random.nextInt(6) == 0;
     int fastNode = 1 + random.nextInt(nodes);
     fastClockIfNoLeases = has(FaultKind.DRIFTS) && fast ? fastNode : 0;
-    logBytes = random.nextInt(8) < 5 ? pick(random, 4, 4, 16, 64) << 10 : 0;
+    segmentBytes = pick(random, 4, 4, 8, 16) << 10;
     clients = Math.min(random.nextInt(1, 9), scope.clientsMax());
     readShare = random.nextDouble() * 0.8;
     thinkNanos = random.nextLong(1, 200) * MILLI;
@@ -136,7 +122,7 @@ final class SwarmConfig {
     spares = churn ? sparesIfChurn : 0;
     changeEveryNanos = random.nextLong(50, 2_000) * MILLI;
     boolean leases = switches.isEnabled("leases", random.nextBoolean());
-    leaseClockDriftPpm = leases ? SimClock.DRIFT_PPM_MAX : 0;
+    leaseClockDriftPpm = leases ? DRIFT_PPM_MAX : 0;
     long idleNanos = random.nextBoolean() ? 0 : random.nextLong(MILLI, 2 * electionNanos);
     quiesceAfterNanos = switches.isEnabled("rest", idleNanos > 0) ? idleNanos : 0;
     wire = switches.isEnabled("wire", random.nextBoolean());
@@ -150,19 +136,53 @@ final class SwarmConfig {
     if (leases()) {
       faults.remove(FaultKind.CLOCK_JUMPS); // leases don't tolerate clock jumps
     }
-    boolean hasFeatures = features.nextBoolean();
-    priorities = switches.isEnabled("priorities", features.nextBoolean() && hasFeatures);
-    int witnessesIfAny = nodes == 1 ? 0 : features.nextInt(1, nodes / 2 + 1);
-    boolean hasWitnesses = features.nextBoolean() && hasFeatures && witnessesIfAny > 0;
+    boolean hasFeatures = random.nextBoolean();
+    priorities = switches.isEnabled("priorities", random.nextBoolean() && hasFeatures);
+    int witnessesIfAny = nodes == 1 ? 0 : random.nextInt(1, nodes / 2 + 1);
+    boolean hasWitnesses = random.nextBoolean() && hasFeatures && witnessesIfAny > 0;
     witnesses = switches.isEnabled("witnesses", hasWitnesses) ? witnessesIfAny : 0;
-    endpoints = switches.isEnabled("endpoints", features.nextBoolean() && hasFeatures && churn);
-    refusals = switches.isEnabled("refusals", features.nextBoolean() && hasFeatures);
+    endpoints = switches.isEnabled("endpoints", random.nextBoolean() && hasFeatures && churn);
+    refusals = switches.isEnabled("refusals", random.nextBoolean() && hasFeatures);
+    raft = drawLimits(world.random("limits"), hasTinyState);
+  }
+
+  /** Most limits are tiny in some runs, so that the code which enforces them runs often. */
+  private RaftConfig drawLimits(SplittableRandom random, boolean hasTinyState) {
+    int chunkBytes = pick(random, 7, 16, 25, 64) * (hasTinyState ? 1 : 256);
+    long slowRate = 20L * chunkBytes * World.SECOND / electionNanos;
+    return RaftConfig.builder()
+        .electionTimeout(Duration.ofNanos(electionNanos))
+        .heartbeatInterval(Duration.ofNanos(electionNanos / random.nextInt(5, 11)))
+        .proposalTimeout(Duration.ofNanos(electionNanos * pick(random, 2, 7, 20)))
+        .readTimeout(Duration.ofNanos(electionNanos * pick(random, 2, 7, 20)))
+        .commandBytesMax(1 << 16)
+        .appendEntriesMax(appendEntriesMax)
+        .appendBytesMax(appendBytesMax)
+        .inflightAppendsMax(inflightAppendsMax)
+        .inflightBytesMax(pick(random, 1 << 20, 1 << 20, 100, 3_000))
+        .uncommittedBytesMax(pick(random, 100, 1_000, 100_000))
+        .inboxBytesMax(pick(random, 1 << 20, 1 << 20, 2_000))
+        .entryCacheBytesMax(pick(random, 1 << 20, 2_000, 300, 1))
+        .applyEntriesMax(pick(random, 1, 3, 1024, 1024))
+        .unappliedEntriesMax(pick(random, 10, 50_000))
+        .snapshotEveryEntries(random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(5, 60))
+        .keepEntries(random.nextBoolean() ? 0 : random.nextLong(20))
+        .snapshotChunkBytes(chunkBytes)
+        .inflightChunksMax(pick(random, 1, 2, 4))
+        .snapshotBytesPerSecond(random.nextInt(3) == 0 ? slowRate : Long.MAX_VALUE)
+        .leaseClockDriftPpm(leaseClockDriftPpm)
+        .quiesceAfter(Duration.ofNanos(quiesceAfterNanos))
+        .bootstrapQuorum(
+            majorityStarts ? RaftConfig.BootstrapQuorum.MAJORITY : RaftConfig.BootstrapQuorum.ALL)
+        .buildUnchecked();
   }
 
   /** Returns the names of all kinds of faults. */
   static SortedSet<String> switches() {
-    return new SwarmConfig(new SplittableRandom(0), new SplittableRandom(0), RunScope.FULL)
-        .switches.names();
+    try (World world = new World(0)) {
+      new Simulation<>(world, SimOptions.DEFAULT).nodes().get(0).restart();
+      return world.switches().names();
+    }
   }
 
   /** Returns the names of the enabled kinds. */
@@ -214,41 +234,15 @@ final class SwarmConfig {
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "%d nodes, election %d ms, heartbeat %d ms, %d entries or %d bytes × %d appends or %d"
-            + " bytes, %d bytes, snapshot every %d keeping %d, delay %d µs%s, drop %.2f, duplicate"
-            + " %.2f, long delay %.2f of %d ms, write %d µs%s%s, apply %d µs%s, on: %s, a fault"
-            + " every %d ms, %d clients%s%s",
+        "%d nodes (%d witnesses, %d late), %d spares, %d clients, flush %d µs, on: %s%n%s%n%s",
         nodes,
-        electionNanos / MILLI,
-        heartbeatNanos / MILLI,
-        appendEntriesMax,
-        appendBytesMax,
-        inflightAppendsMax,
-        inflightBytesMax,
-        uncommittedBytesMax,
-        snapshotEvery == Long.MAX_VALUE ? -1 : snapshotEvery,
-        keepEntries,
-        delayNanos / 1_000,
-        reorders ? " reordering" : "",
-        drop,
-        duplicate,
-        longDelay,
-        longDelayNanos / MILLI,
-        writeNanos / 1_000,
-        keepsUnsynced ? " keeping some unsynced" : "",
-        logBytes > 0 ? " in segments of " + logBytes : "",
-        applyNanos / 1_000,
-        leases() ? " leases" : "",
-        faults,
-        faultEveryNanos / MILLI,
+        witnesses,
+        lateVoters,
+        spares,
         clients,
-        quiesceAfterNanos > 0 ? ", quiescent after " + quiesceAfterNanos / MILLI + " ms" : "",
-        (churn ? ", " + spares + " spares, a change every " + changeEveryNanos / MILLI + " ms" : "")
-            + (wire ? String.format(Locale.ROOT, ", a codec, flips %.2f", flips) : "")
-            + (majorityStarts ? ", a majority starts the group, " + lateVoters + " late" : "")
-            + (priorities ? ", priorities" : "")
-            + (witnesses > 0 ? ", " + witnesses + " witnesses" : "")
-            + (endpoints ? ", endpoints" : "")
-            + (refusals ? ", refusals" : ""));
+        writeNanos / 1_000,
+        enabledFaults(),
+        network,
+        raft);
   }
 }

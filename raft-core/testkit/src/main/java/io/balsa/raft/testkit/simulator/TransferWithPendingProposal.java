@@ -1,8 +1,8 @@
 package io.balsa.raft.testkit.simulator;
 
-import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.testkit.simulator.SimNetwork.Link;
+import io.balsa.raft.testkit.world.Link;
+import io.balsa.raft.testkit.world.SimNetwork;
 import java.util.List;
 
 /**
@@ -48,24 +48,20 @@ final class TransferWithPendingProposal<S extends StateMachine<?>> {
             + " is pending");
     long electionNanos = simulation.swarm().electionNanos;
     long backAfter = electionNanos / 8 + phase.random().nextLong(electionNanos / 2);
-    disturb(new Link(leader.id(), follower.id()), backAfter);
+    disturb(leader.linkTo(follower), backAfter);
     writer.write(follower);
     phase.later(
         phase.random().nextLong(DELAYS_MAX * simulation.swarm().delayNanos),
-        () -> leader.feed(new Input.TransferLeadership(target.id())));
-    phase.later(
-        backAfter + 1,
-        () -> simulation.network().replayProposal(new Link(follower.id(), leader.id())));
+        () -> leader.transferLeadership(target.id()));
+    phase.later(backAfter + 1, () -> simulation.sent().replayProposal(follower.linkTo(leader)));
   }
 
   private void disturb(Link answers, long nanos) {
     SimNetwork network = simulation.network();
     if (phase.random().nextBoolean()) {
-      network.halfOpen(answers);
-      phase.later(nanos, () -> network.reconnect(answers));
+      network.cut(List.of(answers), nanos);
     } else {
-      network.delayLink(answers, nanos);
-      phase.later(nanos, () -> network.endLinkDelay(answers));
+      network.delay(answers, nanos, nanos);
     }
   }
 }

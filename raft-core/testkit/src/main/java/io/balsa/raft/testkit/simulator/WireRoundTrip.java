@@ -1,8 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.message.GroupMessage;
-import io.balsa.raft.message.Message;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -15,36 +13,36 @@ import java.util.function.Supplier;
 final class WireRoundTrip {
   private static final int FLIPPED_BITS_MAX = 3;
 
-  private final SimContext world;
+  private final Simulation<?> simulation;
   private final Optional<WireCodec> wire;
   private final SplittableRandom random;
 
-  WireRoundTrip(SimContext world, Optional<Supplier<WireCodec>> wires) {
-    this.world = world;
-    this.wire = world.swarm().wire ? wires.map(Supplier::get) : Optional.empty();
-    this.random = new SplittableRandom(world.swarm().wireSeed);
+  WireRoundTrip(Simulation<?> simulation, Optional<Supplier<WireCodec>> wires) {
+    this.simulation = simulation;
+    this.wire = simulation.swarm().wire ? wires.map(Supplier::get) : Optional.empty();
+    this.random = new SplittableRandom(simulation.swarm().wireSeed);
   }
 
   /** @param calm whether all frames stay intact */
-  Optional<Message> transmit(Message message, boolean calm) {
+  Optional<GroupMessage> transmit(GroupMessage message, boolean calm) {
     return wire.isPresent() ? transmit(wire.get(), message, calm) : Optional.of(message);
   }
 
-  private Optional<Message> transmit(WireCodec codec, Message message, boolean calm) {
-    GroupMessage sent = new GroupMessage(GroupId.DEFAULT, message);
-    byte[] frame = codec.encode(sent);
-    world.reached(Coverage.WIRE_CODEC);
-    if (!calm && random.nextDouble() < world.swarm().flips) {
+  private Optional<GroupMessage> transmit(WireCodec codec, GroupMessage message, boolean calm) {
+
+    byte[] frame = codec.encode(message);
+    simulation.reached(Coverage.WIRE_CODEC);
+    if (!calm && random.nextDouble() < simulation.swarm().flips) {
       flipBits(frame);
       codec.decode(frame).ifPresent(arrived -> failOnAcceptedDamage(message, arrived));
-      world.reached(Coverage.FRAME_REFUSED);
+      simulation.reached(Coverage.FRAME_REFUSED);
       return Optional.empty();
     }
     Optional<GroupMessage> arrived = codec.decode(frame);
-    if (!arrived.equals(Optional.of(sent))) {
+    if (!arrived.equals(Optional.of(message))) {
       throw new PropertyViolation("WireRoundTrip", message + " is decoded as " + arrived);
     }
-    return Optional.of(arrived.get().message());
+    return arrived;
   }
 
   /** Flips one to three adjacent bits. Any 32-bit CRC detects such a short burst of errors. */
@@ -56,7 +54,7 @@ final class WireRoundTrip {
     }
   }
 
-  private static void failOnAcceptedDamage(Message sent, GroupMessage arrived) {
+  private static void failOnAcceptedDamage(GroupMessage sent, GroupMessage arrived) {
     throw new PropertyViolation(
         "DamagedFrameRejected", sent + " was damaged in transit, but was accepted as " + arrived);
   }

@@ -1,5 +1,5 @@
 /**
- * A deterministic simulator for complete clusters. It runs in a single thread and in virtual time, and injects faults.
+ * A deterministic simulator for complete clusters. It runs in virtual time, and injects faults.
  * The same seed always produces the same run.
  *
  * <p>To test your own state machine, describe its commands in a {@link io.balsa.raft.testkit.simulator.SimWorkload}, and
@@ -38,14 +38,12 @@
  * {@link io.balsa.raft.testkit.simulator.Shrinker} reduces a failure to the simplest run that violates the same
  * property.
  *
- * <p>The simulator is a second driver for the real protocol core. {@link io.balsa.raft.testkit.simulator.SimNode}
- * executes each {@code Ready} with a simulated disk, network, clock and applier. The seed determines which kinds of
+ * <p>Each node is a real {@link io.balsa.raft.RaftHost} with file stores, on a simulated disk, network and clock.
+ * The seed determines which kinds of
  * faults are enabled and how severe they are. Each run checks all properties of {@link io.balsa.raft.testkit.invariant}
  * after every event and all client results at the end. Each run ends with two liveness phases. First, the faults of a
  * majority end, and this majority must make progress. Then all other faults end, and all nodes must converge to the
  * same state.
- *
- * <p>The bugs in {@link io.balsa.raft.testkit.simulator.PlantedBug} are used to test that the simulator detects errors.
  */
 @NullMarked
 package io.balsa.raft.testkit.simulator;

@@ -36,6 +36,9 @@ public class SimTransport implements Transport {
     return peer.value();
   }
 
+  /** Called for each message that isn't reported as discarded, and may therefore arrive at any time. */
+  protected void onTransmitted(NodeId to, GroupMessage message) {}
+
   /** Passes a message to Raft. Called on the lane "io". */
   protected void receive(Inbound receiver, NodeId from, GroupMessage message) {
     receiver.onMessages(from, List.of(message));
@@ -91,6 +94,8 @@ public class SimTransport implements Transport {
           || isRefused
           || !network.send(process, host, bytes, () -> arrive(host, to, message))) {
         inject(raft -> raft.onDiscarded(to, message));
+      } else {
+        onTransmitted(to, message);
       }
     }
   }

@@ -1,11 +1,7 @@
 package io.balsa.raft.testkit.zoo;
 
-import io.balsa.raft.testkit.simulator.PlantedBug;
 import io.balsa.raft.testkit.simulator.SeedRunner;
-import io.balsa.raft.testkit.simulator.SimOptions;
-import io.balsa.raft.testkit.simulator.SimulatorSeeds;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -19,14 +15,7 @@ public record DetectableBug(String name, String explanation, Supplier<SeedRunner
   /** Returns all planted bugs, those of the simulated driver first. */
   public static List<DetectableBug> all() {
     List<DetectableBug> all = new ArrayList<>();
-    Arrays.stream(PlantedBug.values())
-        .map(
-            bug ->
-                new DetectableBug(
-                    bug.name(),
-                    bug.explanation(),
-                    () -> new SimulatorSeeds(SimOptions.DEFAULT.withBug(bug))))
-        .forEach(all::add);
+
     CoreBug.all().stream()
         .map(bug -> new DetectableBug(bug.name(), bug.explanation(), () -> PatchedCore.with(bug)))
         .forEach(all::add);

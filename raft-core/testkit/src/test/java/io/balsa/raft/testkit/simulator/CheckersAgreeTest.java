@@ -8,8 +8,6 @@ import io.balsa.raft.testkit.checker.Verdict;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Compares the simulator's checks, which know the committed log, with the linearizability checker. The checker must accept every
@@ -33,24 +31,21 @@ final class CheckersAgreeTest {
   }
 
   /** For bugs that clients can observe, the checker must also reject one of the first failing runs. */
-  @ParameterizedTest
-  @EnumSource(
-      value = PlantedBug.class,
-      names = {"READS_WITHOUT_BARRIER", "READS_BEFORE_APPLIED", "ACKNOWLEDGES_WHEN_APPENDED"})
-  void clientVisibleBugFailsInSimulatorAndChecker(PlantedBug bug) {
+  @Test
+  void clientVisibleBugFailsInSimulatorAndChecker() {
     boolean found = false;
     for (long seed = 1; seed <= SEEDS && !found; seed++) {
       RegisterHistory observed = new RegisterHistory();
-      boolean passes = passes(seed, SimOptions.DEFAULT.withBug(bug).withListener(observed));
+      boolean passes = passes(seed, ForgetfulRegisters.OPTIONS.withListener(observed));
       Verdict verdict =
           LinearizabilityChecker.check(RegisterHistory.MODEL, observed.events(), LIMITS);
       assertThat(!passes || verdict.isValid()).as("seed %d: %s", seed, verdict).isTrue();
       found = verdict instanceof Verdict.Invalid;
     }
-    assertThat(found).as("the checker rejects a history of %s", bug).isTrue();
+    assertThat(found).as("the checker rejects a history").isTrue();
   }
 
-  private static boolean passes(long seed, SimOptions<RegisterMap> options) {
+  private static boolean passes(long seed, SimOptions<?> options) {
     try {
       Simulator.run(seed, options);
       return true;

@@ -11,8 +11,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class ShrinkerTest {
-  private static final SeedRunner BUGGY =
-      new SimulatorSeeds(SimOptions.DEFAULT.withBug(PlantedBug.APPLIER_SKIPS_ENTRY));
+  private static final SeedRunner BUGGY = new SimulatorSeeds(ForgetfulRegisters.OPTIONS);
 
   @Test
   void smallestRunIsReproducibleAndBreaksTheSameProperty() {

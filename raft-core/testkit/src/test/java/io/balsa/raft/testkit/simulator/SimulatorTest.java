@@ -4,16 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@link SimulationBatch}. {@code -Dsim.bug} enables a {@link PlantedBug}. */
+/** Runs {@link SimulationBatch}.  */
 final class SimulatorTest {
   /** Situations too rare for {@link #SEEDS} seeds. The command-line simulator expects them in every thousand. */
   private static final EnumSet<Coverage> RARE =
       EnumSet.of(
-          Coverage.RECOVERY_FROM_SNAPSHOT_ONLY, Coverage.APPEND_DROPPED, Coverage.BACKLOG_LOST);
+          Coverage.RECOVERY_FROM_SNAPSHOT_ONLY, Coverage.LOG_READ_TOO_LATE, Coverage.BACKLOG_LOST);
 
   /** The minimum number of crash points. The command-line simulator expects all of them in a thousand seeds. */
   private static final int POINTS_MIN = CrashPoint.values().length * 3 / 4;
@@ -69,10 +68,6 @@ final class SimulatorTest {
   }
 
   private static SimOptions<RegisterMap> options() {
-    return Optional.ofNullable(System.getProperty("sim.bug"))
-        .map(PlantedBug::valueOf)
-        .map(SimOptions.DEFAULT::withBug)
-        .orElse(SimOptions.DEFAULT)
-        .withFaults(FAULTS);
+    return SimOptions.DEFAULT.withFaults(FAULTS);
   }
 }
