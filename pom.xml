@@ -161,6 +161,11 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-simulator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
         <artifactId>balsa-kv-testkit</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -824,6 +829,7 @@
                 <excludeArtifact>raft-core</excludeArtifact>
                 <excludeArtifact>kvstore</excludeArtifact>
                 <excludeArtifact>balsa-kv-packaging</excludeArtifact>
+                <excludeArtifact>balsa-kv-simulator</excludeArtifact>
                 <excludeArtifact>balsa-kv-tests</excludeArtifact>
                 <excludeArtifact>examples</excludeArtifact>
                 <excludeArtifact>examples-quickstart</excludeArtifact>

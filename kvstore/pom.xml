@@ -21,6 +21,7 @@
     <module>server</module>
     <module>cli</module>
     <module>testkit</module>
+    <module>simulator</module>
     <module>packaging</module>
     <module>tests</module>
   </modules>

@@ -71,6 +71,7 @@ final class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("/io/balsa/kv/simulator/"))
           .importPackages(ROOT);
 
   @TestFactory
@@ -170,7 +171,7 @@ final class ArchitectureTest {
                 "^java\\.time\\.\\w+\\.(now|system\\w*)\\(",
                 "(Random|\\.Date)\\.<init>\\(\\)",
                 "\\.(ThreadLocalRandom\\.|SecureRandom\\.|Math\\.random|UUID\\.randomUUID)",
-                "\\.Runtime\\.maxMemory"));
+                "\\.Runtime\\.(maxMemory|availableProcessors)"));
     assertThat(
             CLASSES.stream()
                 .filter(resideInAnyPackage(layers("model", "engine")))

@@ -1,6 +1,5 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.kv.state.SimulatedKv;
 import io.balsa.raft.testkit.simulator.SessionWorkload;
 import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.transport.netty.wire.SimulatedWire;
@@ -11,9 +10,7 @@ enum Workload {
   /** Writes and reads of a few registers. */
   REGISTER(SimOptions.DEFAULT),
   /** Registers with client sessions, which apply each command exactly once. */
-  SESSION(SimOptions.of(SessionWorkload.SUBJECT)),
-  /** The key-value store with real commands. */
-  KV(SimOptions.of(SimulatedKv.SUBJECT));
+  SESSION(SimOptions.of(SessionWorkload.SUBJECT));
 
   private final SimOptions<?> options;
 

@@ -53,7 +53,7 @@ final class SimulateTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"register", "session", "kv"})
+  @ValueSource(strings = {"register", "session"})
   void seedsPass(String workload) {
     Result result =
         simulate("--seeds=4", "--first=1", "--seconds=10", "--jobs=2", "--workload=" + workload);
@@ -170,10 +170,9 @@ final class SimulateTest {
         "--without floods",
         "--bug NO_SUCH_BUG",
         "--bug all --seed 1",
-        "--bug VOTE_FORGOTTEN --workload kv",
+        "--bug VOTE_FORGOTTEN --workload session",
         "--shrink",
-        "--history h.edn",
-        "--seed 1 --history h.edn --workload kv"
+        "--history h.edn"
       })
   void wrongUsageIsOneClearLine(String line) {
     Result result = simulate(line.split(" "));

@@ -8,7 +8,7 @@ import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.KvServer;
-import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.FlagHelp;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
@@ -64,7 +64,7 @@ public final class BalsaMain {
   /** Runs the program without starting a trimmer. */
   public static void runAndExit(String[] args) {
     disableDnsCache();
-    int code = run(List.of(args), MemberComponents.DEFAULT);
+    int code = run(List.of(args), MemberEnvironment.SYSTEM);
     if (code != STOPPED) {
       System.exit(code);
     }
@@ -80,7 +80,7 @@ public final class BalsaMain {
   }
 
   /** Runs the server until it fails or the member is removed. After a signal, the shutdown hook ends the process. */
-  public static int run(List<String> args, MemberComponents components) {
+  public static int run(List<String> args, MemberEnvironment environment) {
     ServerConfig config;
     Flags flags;
     try {
@@ -99,7 +99,7 @@ public final class BalsaMain {
       return fail(INVALID_USAGE, e);
     }
     try {
-      return serve(config, flags, components);
+      return serve(config, flags, environment);
     } catch (RemovedException e) {
       return fail(REMOVED, e);
     } catch (StartupException e) {
@@ -110,7 +110,7 @@ public final class BalsaMain {
     }
   }
 
-  private static int serve(ServerConfig config, Flags flags, MemberComponents components) {
+  private static int serve(ServerConfig config, Flags flags, MemberEnvironment environment) {
     org.slf4j.Logger log = LoggerFactory.getLogger(BalsaMain.class);
     for (String warning : flags.warnings()) {
       log.warn(warning);
@@ -121,7 +121,7 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
-    KvServer server = KvServer.open(config, components);
+    KvServer server = KvServer.open(config, environment);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));

@@ -15,9 +15,9 @@ public final class AuthFeature implements Feature {
   private final UserAuthenticator authenticator;
   private final AuthService service;
 
-  public AuthFeature(MemberContext context, AuthConfig config) {
+  public AuthFeature(MemberContext context, AuthConfig config, int processors) {
     KvStateMachine state = context.state();
-    Passwords passwords = new Passwords(context.runtime(), config.bcryptCost());
+    Passwords passwords = new Passwords(context.runtime(), processors, config.bcryptCost());
     this.tokens = tokens(context, config);
     this.authenticator =
         new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());

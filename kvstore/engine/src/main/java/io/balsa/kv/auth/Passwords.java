@@ -29,10 +29,10 @@ public final class Passwords {
   private final byte[] dummyHash;
 
   /** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
-  public Passwords(RaftRuntime runtime, int cost) {
+  public Passwords(RaftRuntime runtime, int processors, int cost) {
     this.runtime = runtime;
     this.cost = cost;
-    int threadCount = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+    int threadCount = Math.max(1, processors / 2);
     this.pool = runtime.pool("kv-password", threadCount);
     this.dummyHash = newDummyHash(cost);
   }

@@ -74,10 +74,7 @@ public final class Engine {
     KvStateMachine state = parts.state();
 
     Scheduler reads =
-        Scheduler.ofMember(
-            runtime,
-            Runtime.getRuntime().availableProcessors(),
-            config.quotas().listBytesPerSecondMin());
+        Scheduler.ofMember(runtime, parts.processors(), config.quotas().listBytesPerSecondMin());
     resources.add("the read threads", reads::close);
     this.prefixQuotas =
         new PrefixQuotas(runtime, config.quotas(), state, reads, parts.memory().rejections());
@@ -99,8 +96,8 @@ public final class Engine {
     this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
-    this.auth = new AuthFeature(context, config.auth());
-    LeaseFeature leases = new LeaseFeature(context, peers);
+    this.auth = new AuthFeature(context, config.auth(), parts.processors());
+    LeaseFeature leases = new LeaseFeature(context, peers, config.leases());
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
     this.admin = new AdminFeature(context, timers, peers, watches, leases, quota.quotaBytes());

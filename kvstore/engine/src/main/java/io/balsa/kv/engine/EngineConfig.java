@@ -1,6 +1,7 @@
 package io.balsa.kv.engine;
 
 import io.balsa.kv.auth.AuthConfig;
+import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
@@ -27,6 +28,8 @@ public interface EngineConfig {
   AuthConfig auth();
 
   WatchConfig watch();
+
+  LeaseConfig leases();
 
   AutoCompactionConfig autoCompaction();
 

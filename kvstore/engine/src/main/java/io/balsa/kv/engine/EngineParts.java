@@ -33,6 +33,7 @@ public record EngineParts(
     long clusterId,
     MemberList known,
     RaftRuntime runtime,
+    int processors,
     KvStateMachine state,
     EventSource events,
     RaftNode<KvResult> node,

@@ -16,10 +16,11 @@ import io.balsa.kv.request.TryAgainException;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,8 @@ final class LeaderForwarder {
   private final RequestRouter router;
 
   /** The forwarded calls in flight, with the members that they were sent to. */
-  private final Map<CompletableFuture<?>, NodeId> inFlight = new ConcurrentHashMap<>();
+  private final Map<CompletableFuture<?>, NodeId> inFlight =
+      Collections.synchronizedMap(new LinkedHashMap<>());
 
   LeaderForwarder(PeerCalls peers, RequestRouter router) {
     this.peers = peers;
@@ -78,7 +80,11 @@ final class LeaderForwarder {
 
   /** Repeats the calls that wait for a former leader, which may be unreachable. Must be called after each leader change. */
   void onLeaderChange() {
-    inFlight.forEach(this::abandonIfDeposed);
+    Map<CompletableFuture<?>, NodeId> calls;
+    synchronized (inFlight) {
+      calls = new LinkedHashMap<>(inFlight);
+    }
+    calls.forEach(this::abandonIfDeposed);
   }
 
   private void abandonIfDeposed(CompletableFuture<?> call, NodeId receiver) {

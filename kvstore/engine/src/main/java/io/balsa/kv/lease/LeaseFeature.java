@@ -20,8 +20,8 @@ public final class LeaseFeature implements Feature {
   private final Lessor lessor;
   private final LeaseService service;
 
-  public LeaseFeature(MemberContext context, PeerCalls peers) {
-    this.config = LeaseConfig.of(context.electionTimeout());
+  public LeaseFeature(MemberContext context, PeerCalls peers, LeaseConfig config) {
+    this.config = config;
     RaftRuntime runtime = context.runtime();
     this.lane = runtime.lane("lessor");
     this.lessor =

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Closes resources in reverse order, and continues if closing one of them fails. Used by one thread at a time. */
-public final class ResourceStack {
+public final class ResourceStack implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ResourceStack.class);
 
   private final Deque<Step> steps = new ArrayDeque<>();
@@ -17,6 +17,7 @@ public final class ResourceStack {
     steps.push(new Step(name, close));
   }
 
+  @Override
   public void close() {
     while (!steps.isEmpty()) {
       Step step = steps.pop();

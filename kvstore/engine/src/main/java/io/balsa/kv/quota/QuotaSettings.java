@@ -1,6 +1,8 @@
 package io.balsa.kv.quota;
 
 import com.google.protobuf.ByteString;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
@@ -22,6 +24,6 @@ public record QuotaSettings(
 
   public QuotaSettings {
     callsPerSecond = Map.copyOf(callsPerSecond);
-    prefixBytes = Map.copyOf(prefixBytes);
+    prefixBytes = Collections.unmodifiableMap(new LinkedHashMap<>(prefixBytes));
   }
 }

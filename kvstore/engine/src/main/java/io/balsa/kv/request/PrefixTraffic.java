@@ -6,6 +6,7 @@ import io.balsa.kv.proto.Event;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,7 +100,7 @@ public final class PrefixTraffic implements ApplyListener {
 
   /** Returns the counters of each prefix. */
   public Map<ByteString, Counters> byPrefix() {
-    return Map.copyOf(counters);
+    return new LinkedHashMap<>(counters);
   }
 
   /** Returns the counters of all other keys. */

@@ -108,24 +108,26 @@ final class CommandBatch {
   private final KeyCounter countBefore;
 
   private final long bytesMax;
+  private final long hashInterval;
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
 
   /**
    * @param published the state before this batch
    * @param responseMemory the memory that may be used for the responses to clients
-   * @param bytesMax the memory for writes and events; the batch is full at half of it, which leaves room for a command
+   * @param limits the batch is full at half of its memory, which leaves room for a command
    */
   CommandBatch(
       BatchOverlay rows,
       PublishedState published,
       Alarms alarms,
       ResultMemory responseMemory,
-      long bytesMax) {
+      StateLimits limits) {
     AppliedStateRow before = published.state();
     this.countBefore = KeyCounter.of(published.reader(), published.rangeCache());
     this.responseMemory = responseMemory;
-    this.bytesMax = bytesMax;
+    this.bytesMax = limits.batchBytes();
+    this.hashInterval = limits.hashInterval();
     this.rows = rows;
     this.appliedBefore = before.applied();
     this.entry = before.applied();
@@ -167,7 +169,7 @@ final class CommandBatch {
   }
 
   private void recordHash(long index) {
-    long mark = index - index % StateHashTrail.INTERVAL;
+    long mark = index - index % hashInterval;
     if (mark > entry.index()) {
       stateHashes.put(mark, hash);
     }

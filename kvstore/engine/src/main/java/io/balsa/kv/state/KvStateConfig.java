@@ -4,7 +4,11 @@ import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.RocksSettings;
+import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.StoreFactory;
+import java.nio.file.Path;
 
 /**
  * The settings of the state machine. Immutable.
@@ -13,7 +17,7 @@ import io.balsa.kv.state.store.RocksSettings;
  *     Raft log
  * @param rangeCacheBytes the size of the heap cache for range responses
  * @param segmentKeys the average number of keys in a segment of the range cache, a power of two
- * @param memory the sizes of the other caches and of a batch
+ * @param limits the sizes of the other caches and of a batch
  * @param openFilesMax the number of files that RocksDB may keep open; -1 for no limit
  */
 public record KvStateConfig(
@@ -22,8 +26,9 @@ public record KvStateConfig(
     long blockCacheBytes,
     long rangeCacheBytes,
     int segmentKeys,
-    MemoryPlan memory,
-    int openFilesMax) {
+    StateLimits limits,
+    int openFilesMax,
+    StoreFactory stores) {
   private static final int SEGMENT_KEYS = 64;
 
   public static final KvStateConfig DEFAULT = of(MemoryPlan.DEFAULT, -1);
@@ -36,8 +41,9 @@ public record KvStateConfig(
         blockCacheBytes,
         DEFAULT.rangeCacheBytes,
         SEGMENT_KEYS,
-        DEFAULT.memory,
-        DEFAULT.openFilesMax);
+        DEFAULT.limits,
+        DEFAULT.openFilesMax,
+        DEFAULT.stores);
   }
 
   public KvStateConfig {
@@ -58,8 +64,9 @@ public record KvStateConfig(
         memory.blockCacheBytes(),
         memory.bytes(Part.RANGE_CACHE),
         SEGMENT_KEYS,
-        memory,
-        openFilesMax);
+        StateLimits.of(memory),
+        openFilesMax,
+        RocksStore.FACTORY);
   }
 
   public KvStateConfig withCompaction(CompactionConfig newCompaction) {
@@ -72,7 +79,12 @@ public record KvStateConfig(
 
   private KvStateConfig with(CompactionConfig steps, long rangeBytes, int keys) {
     return new KvStateConfig(
-        steps, memtableBytes, blockCacheBytes, rangeBytes, keys, memory, openFilesMax);
+        steps, memtableBytes, blockCacheBytes, rangeBytes, keys, limits, openFilesMax, stores);
+  }
+
+  /** See {@link StoreFactory#open}. */
+  public OrderedStore openStore(Path dir) {
+    return stores.open(dir, storeSettings());
   }
 
   public RocksSettings storeSettings() {

@@ -2,7 +2,6 @@ package io.balsa.kv.state;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.KvFailpoint;
-import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
 import io.balsa.kv.state.auth.AuthState;
@@ -25,8 +24,6 @@ import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.OrderedStore;
-import io.balsa.kv.state.store.RocksSettings;
-import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
@@ -104,8 +101,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    * @throws StorageException if the directory is unusable, damaged, or in use
    */
   public static KvStateMachine open(Path dir, KvStateConfig config) {
-    RocksSettings settings = config.storeSettings();
-    return on(RocksStore.open(dir, settings), config);
+    return on(config.openStore(dir), config);
   }
 
   /**
@@ -114,7 +110,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    * @throws StorageException if another version of Balsa wrote the rows in a format that this version can't read
    */
   public static KvStateMachine on(OrderedStore store, KvStateConfig config) {
-    return on(store, config, ApplyHooks.unmeasured(config.memory().bytes(Part.RESPONSES)));
+    return on(store, config, ApplyHooks.unmeasured(config.limits().responseBytes()));
   }
 
   /** Like {@link #on(OrderedStore, KvStateConfig)}, but for the state of a running member. */
@@ -136,7 +132,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       alarms = AlarmTable.all(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
-      versionCache = new VersionCache(config.memory());
+      versionCache = config.limits().newVersionCache();
       publish(snapshot, state, AuthTable.load(snapshot));
     } catch (RuntimeException e) {
       snapshot.close();
@@ -355,10 +351,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** Applies commands to the published state until the batch is full, and writes the changes to the store. */
   private CommandBatch applyBatch(
       PublishedState now, List<Entry> commands, EntryId through, ResultMemory memory) {
-    long bytesMax = config.memory().bytes(Part.APPLY_BATCH);
     CommandBatch batch =
         new CommandBatch(
-            new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory, bytesMax);
+            new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory, config.limits());
     int applied = 0;
     while (applied < commands.size() && !batch.isFull()) {
       batch.apply(commands.get(applied++));
@@ -371,7 +366,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       hooks.storeWrites().accept(hooks.nanoClock().getAsLong() - start);
     } catch (StorageException.Retryable e) {
       // The cache already contains the versions of this batch.
-      versionCache = new VersionCache(config.memory());
+      versionCache = config.limits().newVersionCache();
       throw e;
     }
     Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);

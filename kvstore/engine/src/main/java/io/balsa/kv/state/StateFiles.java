@@ -8,18 +8,16 @@ import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
-import io.balsa.kv.state.store.RocksSettings;
-import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.model.EntryId;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Operations on the state directory of a member that isn't running: creating it from a snapshot, inspecting it, and
+ * Operations on the state directory of a member that isn't running: inspecting it, and
  * converting it for a new cluster. Stateless. Only one thread at a time may work on a directory.
  *
  * <p>All methods throw {@link io.balsa.raft.model.StorageException} if the directory is unusable, damaged, or in use.
@@ -41,14 +39,9 @@ public final class StateFiles {
   public record Summary(
       int hash, long revision, long compacted, long keys, long rows, EntryId applied) {}
 
-  /** Creates a state directory from database files. The writer must make the files durable. */
-  public static void create(Path dir, RocksStore.FilesWriter writer) throws IOException {
-    RocksStore.create(dir, writer);
-  }
-
   /** Returns the last applied entry of a state; zero if the directory contains no state. */
   public static EntryId applied(Path dir, KvStateConfig config) {
-    if (!RocksStore.exists(dir)) {
+    if (!config.stores().exists(dir)) {
       return EntryId.ZERO;
     }
     try (KvStateMachine state = KvStateMachine.open(dir, config)) {
@@ -111,8 +104,7 @@ public final class StateFiles {
    * @throws IllegalArgumentException if the new revision would be too high
    */
   public static long startNewCluster(Path dir, KvStateConfig config, NewCluster newCluster) {
-    RocksSettings settings = config.storeSettings();
-    try (RocksStore store = RocksStore.open(dir, settings)) {
+    try (OrderedStore store = config.openStore(dir)) {
       StoreWrites writes = new StoreWrites();
       long revision;
       try (StoreSnapshot rows = store.snapshot()) {

@@ -6,13 +6,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The most recent state hashes, one per thousand log entries. If the states of two members diverge, all hashes that
+ * The most recent state hashes, one per {@link StateLimits#hashInterval}. If the states of two members diverge, all hashes that
  * these members compute after the divergence differ. Written by the apply thread, read by any thread.
  */
 final class StateHashTrail {
-  /** The number of log entries between two hashes. */
-  static final long INTERVAL = 1_000;
-
   private static final int HASHES_MAX = 64;
 
   /** An immutable map, which the apply thread replaces when it adds hashes. */

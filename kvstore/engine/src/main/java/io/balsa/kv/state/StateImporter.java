@@ -12,7 +12,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionCache;
-import io.balsa.kv.state.store.RocksStore;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ public final class StateImporter implements AutoCloseable {
   /** The size at which a batch is written. Small batches die young, and cost the garbage collector little. */
   private static final long BATCH_BYTES = 512 << 10;
 
-  private final RocksStore store;
+  private final OrderedStore store;
   private final VersionCache versions;
 
   /** The checksum of all rows so far. It is the same for every import of the same data. */
@@ -38,7 +38,7 @@ public final class StateImporter implements AutoCloseable {
   private StoreSnapshot written;
   private BatchOverlay rows;
 
-  private StateImporter(RocksStore store, VersionCache versions) {
+  private StateImporter(OrderedStore store, VersionCache versions) {
     this.store = store;
     this.versions = versions;
     this.written = store.snapshot();
@@ -47,8 +47,7 @@ public final class StateImporter implements AutoCloseable {
 
   /** Creates an empty state in a directory that doesn't contain one yet. */
   public static StateImporter create(Path dir, KvStateConfig config) {
-    return new StateImporter(
-        RocksStore.open(dir, config.storeSettings()), new VersionCache(config.memory()));
+    return new StateImporter(config.openStore(dir), config.limits().newVersionCache());
   }
 
   public void addLease(LeaseRecord lease) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 final class PasswordsTest {
   @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
-  private final Passwords passwords = new Passwords(runtime, 4);
+  private final Passwords passwords = new Passwords(runtime, 2, 4);
 
   private boolean matches(String password, String hash) {
     return passwords.matches(password, ByteString.copyFromUtf8(hash), () -> false).join();

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KeyRange;
-import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Compare;
@@ -45,7 +44,7 @@ public final class KvFixture implements AutoCloseable {
               () -> 0,
               nanos -> {},
               (commands, through, nanos) -> {}));
-  long responseBytes = CONFIG.memory().bytes(MemoryPlan.Part.RESPONSES);
+  long responseBytes = CONFIG.limits().responseBytes();
   public long term = 3;
 
   public static ByteString bytes(String latin1) {

@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.MvccWriter;
 import io.balsa.kv.state.rows.BatchOverlay;
-import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.txn.TxnWriter;
@@ -25,7 +23,8 @@ final class RefusedCommandTest {
   void rollBackRevertsOnlyTheCurrentCommand() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(MemoryPlan.DEFAULT));
+      BatchOverlay rows =
+          new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
       new MvccWriter(rows, 1, -1, 1 << 20).put(bytes("a"), bytes("kept"), 0);
       rows.commit(new CRC32C());
 
@@ -45,7 +44,8 @@ final class RefusedCommandTest {
   void ignoreValueNeedsAnExistingKey() {
     try (HeapStore store = new HeapStore();
         StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows = new BatchOverlay(snapshot, new VersionCache(MemoryPlan.DEFAULT));
+      BatchOverlay rows =
+          new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
       MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20);
       assertThatThrownBy(
               () ->

@@ -3,7 +3,7 @@ package io.balsa.kv.embedded;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.KvServer;
-import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import java.net.URI;
@@ -64,10 +64,10 @@ public final class EmbeddedMember implements AutoCloseable {
    * @throws io.balsa.kv.model.StartupException if the member can't start; all resources are then closed
    */
   public static EmbeddedMember start(String... flags) {
-    return start(List.of(flags), MemberComponents.DEFAULT);
+    return start(List.of(flags), MemberEnvironment.SYSTEM);
   }
 
-  static EmbeddedMember start(List<String> args, MemberComponents components) {
+  static EmbeddedMember start(List<String> args, MemberEnvironment environment) {
     // The heap belongs to the application. If the flag is given, too, the last value counts.
     List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
     all.addAll(args);
@@ -80,7 +80,7 @@ public final class EmbeddedMember implements AutoCloseable {
     ServerConfig config = ServerConfig.of(flags);
     flags.warnings().forEach(log::warn);
     config.warnings().forEach(log::warn);
-    return new EmbeddedMember(KvServer.start(config, components), config.urls().advertiseClient());
+    return new EmbeddedMember(KvServer.start(config, environment), config.urls().advertiseClient());
   }
 
   /**

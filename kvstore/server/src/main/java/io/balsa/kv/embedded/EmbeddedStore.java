@@ -3,7 +3,7 @@ package io.balsa.kv.embedded;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.LoopbackPorts;
-import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.MemberEnvironment;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -85,7 +85,7 @@ public final class EmbeddedStore implements AutoCloseable {
                 "--socket-reuse-port=" + ports.isShared()));
     all.addAll(flags);
     return EmbeddedMember.start(
-        all, directory.isTemporary() ? MemberComponents.TEMPORARY : MemberComponents.DEFAULT);
+        all, directory.isTemporary() ? MemberEnvironment.TEMPORARY : MemberEnvironment.SYSTEM);
   }
 
   private String initialCluster() {

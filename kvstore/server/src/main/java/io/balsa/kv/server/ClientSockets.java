@@ -7,13 +7,13 @@ import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
-import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The listening sockets of a flag such as {@code --listen-client-urls}: one for each address. An https URL and an http
@@ -43,10 +43,10 @@ final class ClientSockets {
   }
 
   /** Returns the sockets, with TLS for https URLs. */
-  List<ReservedPort> secured(MemberTls tls) {
+  List<ReservedPort> secured(Optional<TlsContexts> tls) {
     for (Listener listener : listeners) {
       if (listener.urls.stream().anyMatch(MemberUrls::isTls)) {
-        TlsContexts contexts = tls.clientPort().orElseThrow();
+        TlsContexts contexts = tls.orElseThrow();
         boolean hasHttp = !listener.urls.stream().allMatch(MemberUrls::isTls);
         listener.socket.useTls(new ListenerTls(contexts::server, hasHttp));
       }

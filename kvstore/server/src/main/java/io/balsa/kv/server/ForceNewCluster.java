@@ -11,12 +11,11 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.spi.LogStore;
-import java.security.SecureRandom;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,17 +53,22 @@ final class ForceNewCluster {
     }
   }
 
-  /** Applies the flag, if it is set, and returns the resulting identity of the directory. */
-  static MemberIdentity apply(ServerConfig config, DataDirectory directory, KvStateConfig state) {
+  /** Applies the flag, if it is set, which changes the identity of the directory. */
+  static void apply(
+      ServerConfig config,
+      DataDirectory directory,
+      MemberEnvironment environment,
+      RaftRuntime runtime) {
     MemberIdentity old = directory.identity();
     if (!config.forceNewCluster()) {
-      return startWithoutFlag(directory, old);
+      startWithoutFlag(directory, old);
+      return;
     }
     if (old.origin().kind() == Kind.FORCED) {
       log.warn(
           "--force-new-cluster is ignored: an earlier start already created the new cluster. Remove"
               + " the flag");
-      return old;
+      return;
     }
     if (old.origin().kind() != Kind.FORCING) {
       log.warn(
@@ -73,11 +77,11 @@ final class ForceNewCluster {
               + " Don't restart the other members, but keep their data directories, which may hold"
               + " such writes. Add them as new members with new directories",
           Long.toHexString(old.clusterId()));
-      directory.changeIdentity(old.asOnlyMember(new SecureRandom().nextLong(), Kind.FORCING));
+      directory.changeIdentity(old.asOnlyMember(runtime.secureRandom().nextLong(), Kind.FORCING));
     }
-    MembershipEntry entry = makeOnlyVoter(directory, state);
+    MembershipEntry entry = makeOnlyVoter(directory, environment, config.state());
     // No other member can repair this one now. Damage that remains is detected again.
-    new RepairRecord(Disk.ofSystem(), directory.path()).discard();
+    new RepairRecord(environment.disk(), directory.path()).discard();
     long clusterId = directory.identity().clusterId();
     directory.changeIdentity(old.asOnlyMember(clusterId, Kind.FORCED));
     log.warn(
@@ -85,10 +89,9 @@ final class ForceNewCluster {
             + " membership change is log entry {}. Remove the flag before the next start",
         Long.toHexString(clusterId),
         entry.id());
-    return directory.identity();
   }
 
-  private static MemberIdentity startWithoutFlag(DataDirectory directory, MemberIdentity old) {
+  private static void startWithoutFlag(DataDirectory directory, MemberIdentity old) {
     if (old.origin().kind() == Kind.FORCING) {
       throw new StartupException(
           "a start with --force-new-cluster was interrupted and left the data directory "
@@ -98,14 +101,15 @@ final class ForceNewCluster {
     if (old.origin().kind() == Kind.FORCED) {
       directory.changeIdentity(old.asOnlyMember(old.clusterId(), Kind.SETTLED));
     }
-    return directory.identity();
   }
 
-  private static MembershipEntry makeOnlyVoter(DataDirectory directory, KvStateConfig config) {
+  private static MembershipEntry makeOnlyVoter(
+      DataDirectory directory, MemberEnvironment environment, KvStateConfig config) {
     EntryId applied = StateFiles.applied(directory.state(), config);
     MemberIdentity self = directory.identity();
-    try (LogStore raftLog = MemberLogStore.at(directory.log());
-        FileSnapshotStore snapshots = FileSnapshotStore.at(directory.snapshots())) {
+    try (LogStore raftLog = environment.log(directory.log());
+        FileSnapshotStore snapshots =
+            FileSnapshotStore.on(environment.disk(), directory.snapshots())) {
       return OfflineLog.makeOnlyVoter(
           raftLog,
           snapshots,

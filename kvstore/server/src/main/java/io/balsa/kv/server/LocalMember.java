@@ -1,166 +1,268 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.call.CallObserver;
-import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.engine.EngineParts;
-import io.balsa.kv.maintenance.FreeDiskSpace;
 import io.balsa.kv.members.MemberList;
-import io.balsa.kv.metrics.DiskMetrics;
-import io.balsa.kv.metrics.MemberMetrics;
-import io.balsa.kv.metrics.PeerMetrics;
-import io.balsa.kv.metrics.SlowApplyLog;
-import io.balsa.kv.metrics.SlowRequestLog;
+import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.rpc.ClientMemory;
-import io.balsa.kv.server.config.CallTracer;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
-import io.balsa.kv.server.grpc.HealthService;
-import io.balsa.kv.server.grpc.ReflectionService;
-import io.balsa.kv.server.peer.PeerConnections;
-import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.tls.MemberTls;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.UnknownPeers;
 import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import java.net.URI;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs an {@link Engine} on threads, a data directory and the peer port, and measures it. Thread-safe. */
-final class LocalMember {
+/**
+ * The life cycle of a member: repairs and opens its data directory, runs an {@link Engine} on it, and stops it. The same
+ * code runs in production and in the simulator, with different {@linkplain MemberEnvironment environments}. Thread-safe.
+ */
+public final class LocalMember {
   private static final Logger log = LoggerFactory.getLogger(LocalMember.class);
 
-  private final ThreadRuntime runtime = new ThreadRuntime();
   private final ServerConfig config;
-  private final MemberComponents components;
-  private final MemberIdentity self;
+  private final MemberEnvironment environment;
+  private final ResourceStack resources;
+  private final Frontend frontend;
   private final DataDirectory directory;
+  private final RaftRuntime runtime;
   private final Engine engine;
-  private final MemberMetrics metrics;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   /**
-   * @param resources receives everything that must be closed, even if this constructor throws
-   * @throws io.balsa.raft.model.StorageException if the data directory is damaged or unusable
-   * @throws io.balsa.raft.model.InvalidConfigException if the peer port can't be bound
+   * Starts a member that refuses clients until {@link #publish} is called. Blocks. Damaged data is repaired first, unless
+   * self-repair is disabled.
+   *
+   * @param frontends binds the client ports, and adds everything that must be closed to the resources
+   * @throws StartupException if the member can't start; all resources are then closed
    */
-  LocalMember(
+  public static LocalMember open(
       ServerConfig config,
-      MemberComponents components,
-      MemberIdentity self,
-      DataDirectory directory,
-      MemberTls tls,
+      MemberEnvironment environment,
+      Function<ResourceStack, Frontend> frontends) {
+    try (ResourceStack starting = new ResourceStack()) {
+      SelfRepair repair =
+          new SelfRepair(
+              config, environment, environment.runtime(starting), SelfRepair.QUERY_TIMEOUT);
+      repair.resume();
+      try {
+        return openOnce(config, environment, frontends);
+      } catch (StartupException e) {
+        Optional<DataCorruptionException> damage = DataCorruptionException.findIn(e);
+        if (damage.isEmpty() || !repair.repair(damage.get())) {
+          throw e;
+        }
+        return openOnce(config, environment, frontends);
+      }
+    }
+  }
+
+  private static LocalMember openOnce(
+      ServerConfig config,
+      MemberEnvironment environment,
+      Function<ResourceStack, Frontend> frontends) {
+    ResourceStack resources = new ResourceStack();
+    try {
+      return new LocalMember(config, environment, frontends, resources);
+    } catch (StorageException | InvalidConfigException e) {
+      resources.close();
+      throw new StartupException(String.valueOf(e.getMessage()), e);
+    } catch (RuntimeException | Error e) {
+      resources.close();
+      throw e;
+    }
+  }
+
+  /** Validates the flags and binds the ports before it writes files, so that a rejected start changes nothing. */
+  private LocalMember(
+      ServerConfig config,
+      MemberEnvironment environment,
+      Function<ResourceStack, Frontend> frontends,
       ResourceStack resources) {
     this.config = config;
-    this.components = components;
-    this.self = self;
-    this.directory = directory;
-    resources.add("the runtime", runtime::close);
-    ClientMemory memory = ClientMemory.of(config.memory());
-    PrometheusRegistry registry = new PrometheusRegistry();
-    DiskMetrics disk = new DiskMetrics(registry);
-    SlowApplyLog slowApplies = new SlowApplyLog(config.slowLimits());
+    this.environment = environment;
+    this.resources = resources;
+    Optional<MemberIdentity> owner =
+        DataDirectory.findIdentity(environment.disk(), config.dataDir());
+    owner.ifPresent(identity -> rejectConflict(config, identity));
+    ForceNewCluster.check(config, owner);
+    this.frontend = frontends.apply(resources);
+    PeerPort peerPort = environment.peerPort(config);
+    // As in etcd, the flags that describe the cluster matter only at the first start. The peer port
+    // is bound after the bootstrap. If it were bound earlier, the queries of other initial members
+    // would time out instead of failing immediately.
+    MemberIdentity identity =
+        owner.orElseGet(() -> MemberBootstrap.identify(config, environment, peerPort));
+    Runnable releasePeerPort = peerPort.reserve();
+    resources.add("the socket for peers", releasePeerPort);
+    this.directory =
+        DataDirectory.open(
+            environment.disk(), config.dataDir(), identity, config.storage().walDir());
+    resources.add("the data directory", directory::close);
+    this.runtime = environment.runtime(resources);
+    ForceNewCluster.apply(config, directory, environment, runtime);
+    releasePeerPort.run(); // The transport binds the same port again.
+    this.engine = createEngine(peerPort);
+    engine.context().node().setMetrics(raftMetrics(frontend.measure(engine)));
+    if (config.consistency().atStart()) {
+      engine.checkData();
+    }
+    engine.start();
+    completeWhenStopped();
+    Runnable stopAccepting = frontend.serve(engine);
+    // Closing the client port waits for open calls. Streams never end on their own, so they are
+    // ended first.
+    engine.addStreams(resources);
+    resources.add("the acceptor of client connections", stopAccepting);
+  }
+
+  /**
+   * Rejects flags that clearly belong to another member or cluster. Ignores all other differences from the flags of the
+   * first start.
+   */
+  private static void rejectConflict(ServerConfig config, MemberIdentity owner) {
+    Optional<String> conflict =
+        config.joinsExisting() || config.discovery().isPresent()
+            ? Optional.empty()
+            : owner.conflictWith(config.initialCluster(), config.name());
+    if (conflict.isPresent()) {
+      throw new StartupException(
+          "the data directory "
+              + config.dataDir()
+              + " belongs to another "
+              + conflict.get()
+              + ". Correct the flags; if they are right, add --initial-cluster-state=existing");
+    }
+  }
+
+  private Engine createEngine(PeerPort peerPort) {
+    MemberIdentity self = directory.identity();
+    ClientMemory memory = config.tuning().clients(ClientMemory.of(config.memory()));
     KvStateMachine state =
         KvStateMachine.on(
-            components.store(directory.state(), config.state()),
+            environment.store(directory.state(), config.state()),
             config.state(),
             new ApplyHooks(
-                memory.responses()::spare, runtime::nanoTime, disk::onStoreWritten, slowApplies));
+                memory.responses()::spare,
+                runtime::nanoTime,
+                frontend.storeWrites(),
+                frontend.applies()));
     resources.add("the state", state::close);
     KnownMembers known = directory.knownMembers();
     resources.add("the file of known members", known::close);
-    PeerConnections peers =
-        new PeerConnections(
-            self,
-            known.list(),
-            tls.peerPort(config),
-            new PeerPortClient(tls.toPeers()),
-            config.raft().electionTimeout());
+    UnknownPeers unknownPeers = new UnknownPeers();
+    PeerPort.Connections peers = peerPort.open(self.member(), self.clusterId(), unknownPeers);
     resources.add("the peer transport", peers.transport()::close);
-    RaftNode<KvResult> node = createNode(state, peers, resources);
-
+    setEndpoints(peers.transport(), known.list());
+    RaftNode<KvResult> node = createNode(state, peers.transport());
     EngineParts parts =
         new EngineParts(
             self.member(),
             self.clusterId(),
             known.list(),
             runtime,
+            environment.processors(),
             state,
-            components.events(state),
+            environment.events(state),
             node,
-            components.replica(Replica.of(node)),
+            environment.replica(Replica.of(node)),
             peers,
             memory,
-            FreeDiskSpace.of(directory.state(), directory.log()),
+            environment.freeSpace(directory),
             new PrefixTraffic(config.metrics().prefixes()),
             config.consistency().pause(),
-            new PeerMetrics(peers.transport(), self.member(), registry)::onRoundTrip,
-            List.of(new HealthService(), new ReflectionService()));
-    this.engine = new Engine(config, parts, resources);
-    peers.serveUnknownPeers(engine.membership().peerPort());
-    this.metrics =
-        new MemberMetrics(
-            engine, registry, config.quotaBytes(), config.metrics().isExtensive(), slowApplies);
-
-    node.setMetrics(raftMetrics(disk));
+            frontend.measurePeers(self.member(), peers.transport()),
+            frontend.features());
+    Engine created = new Engine(config, parts, resources);
+    unknownPeers.serve(created.membership().peerPort());
     node.addListener(known::update);
-    if (config.consistency().atStart()) {
-      engine.checkData();
-    }
-    engine.start();
-    completeWhenStopped();
+    return created;
   }
 
-  private RaftNode<KvResult> createNode(
-      KvStateMachine state, PeerConnections peers, ResourceStack resources) {
+  /** Sets the members to connect to, until the node replaces their endpoints by those in its log. */
+  private void setEndpoints(Transport transport, MemberList known) {
+    MemberId self = directory.identity().member();
+    known.members().stream()
+        .filter(member -> member.getPeerURLsCount() > 0)
+        .forEach(
+            member -> transport.setEndpoint(MemberList.node(member), MemberList.endpoint(member)));
+    known
+        .member(self)
+        .flatMap(member -> member.getPeerURLsList().stream().findFirst())
+        .ifPresent(
+            url -> warnIfRefusedByUrl(self, URI.create(url), config.urls().listenPeer().get(0)));
+  }
+
+  private static void warnIfRefusedByUrl(MemberId self, URI peerUrl, URI listen) {
+    if (MemberUrls.isTls(listen) && !MemberUrls.isTls(peerUrl)) {
+      log.warn(
+          "the other members can't connect to this member: --listen-peer-urls requires TLS, but this member's peer URL"
+              + " in the member list is {}. Run: etcdctl member update {} --peer-urls=https://{}",
+          peerUrl,
+          self,
+          peerUrl.getAuthority());
+    }
+  }
+
+  private RaftNode<KvResult> createNode(KvStateMachine state, Transport transport) {
+    MemberIdentity self = directory.identity();
     RaftHost host =
         RaftHost.builder(self.member().toNodeId())
             .runtime(runtime)
             .config(config.raft())
             .logStore(openLog(directory.log()))
-            .snapshotStore(FileSnapshotStore.at(directory.snapshots()))
-            .transport(peers.transport())
+            .snapshotStore(FileSnapshotStore.on(environment.disk(), directory.snapshots()))
+            .transport(transport)
             .start();
     resources.add("the Raft host", host::close);
     directory.recordLogLocation();
-    RaftNode<KvResult> node = host.createGroup(GroupId.DEFAULT, state, initialMembership());
+    RaftNode<KvResult> node = host.createGroup(GroupId.DEFAULT, state, initialMembership(self));
     node.addListener(
         new InitialMembersLog(
             self.origin(), config.initialCluster(), config.raft().bootstrapQuorum()));
     return node;
   }
 
-  private RaftMetrics raftMetrics(DiskMetrics disk) {
+  private RaftMetrics raftMetrics(RaftMetrics measured) {
     return new RaftMetrics() {
       @Override
       public void onFlush(long nanos) {
         if (config.storage().flushesLog()) {
-          disk.onLogWritten(nanos);
+          measured.onFlush(nanos);
           engine.timers().logFlushes().onCompleted(nanos);
         }
       }
@@ -172,24 +274,24 @@ final class LocalMember {
 
       @Override
       public void onLeaderChange(long term, NodeId leader) {
-        metrics.onLeaderChange();
+        measured.onLeaderChange(term, leader);
       }
     };
   }
 
   private LogStore openLog(Path dir) {
     if (config.storage().flushesLog()) {
-      return components.log(dir);
+      return environment.log(dir);
     }
     log.warn(
         "--unsafe-no-fsync: this member acknowledges writes that aren't on the disk yet. If the"
             + " machine or its power fails, the cluster can lose acknowledged writes or elect two"
             + " leaders. Never use this flag for data that matters");
-    return MemberLogStore.withoutFlush(dir);
+    return MemberEnvironment.TEMPORARY.log(dir);
   }
 
   /** Returns the membership of a new cluster. Empty for members that learn it from the log or the leader. */
-  private Membership initialMembership() {
+  private static Membership initialMembership(MemberIdentity self) {
     return self.origin().isFounder()
         ? MemberList.initial(self.origin().members())
         : Membership.NONE;
@@ -224,26 +326,50 @@ final class LocalMember {
     return null;
   }
 
-  /** Returns the dispatcher with the observers for metrics, logs and traces. Must be called once. */
-  Dispatcher dispatcher(ResourceStack resources) {
-    Optional<CallTracer> tracing = config.tracing().map(Supplier::get);
-    tracing.ifPresent(tracer -> resources.add("tracing", tracer::close));
-    List<CallObserver> observers =
-        new ArrayList<>(List.of(metrics.calls(), new SlowRequestLog(config.slowLimits())));
-    tracing.ifPresent(tracer -> observers.add(tracer.observer()));
-    return engine.dispatcher(observers);
+  /** Publishes this member's name and client URLs, with retries. Afterwards, the member has caught up and is ready. */
+  public void publish() {
+    Member published =
+        Member.newBuilder()
+            .setID(engine.context().self().value())
+            .setName(config.name())
+            .addAllPeerURLs(MemberUrls.texts(config.urls().advertisePeer()))
+            .addAllClientURLs(MemberUrls.texts(config.urls().advertiseClient()))
+            .build();
+    engine.publish(published);
   }
 
-  Engine engine() {
+  public Engine engine() {
     return engine;
   }
 
   /** Completes when the Raft node stops; fails if the node, the state or a feature fails, or the member is removed. */
-  CompletableFuture<Void> stopped() {
+  public CompletableFuture<Void> stopped() {
     return stopped;
   }
 
-  MemberMetrics metrics() {
-    return metrics;
+  /** Transfers leadership, stops accepting connections and closes all resources. Blocks. Must be called once. */
+  public void close() {
+    transferLeadership();
+    resources.close();
+  }
+
+  /** Transfers leadership while this member still serves requests, because the other members forward some to it. */
+  private void transferLeadership() {
+    RaftNode<KvResult> node = engine.context().node();
+    if (!node.status().isLeader()) {
+      return;
+    }
+    Failpoints.at(KvFailpoint.STOP_BEFORE_TRANSFER);
+    CompletableFuture<String> problem =
+        node.transferLeadership().handle((done, failure) -> Objects.toString(failure, ""));
+    try {
+      if (!runtime.await(problem, config.raft().electionTimeout()) || !problem.join().isEmpty()) {
+        log.info(
+            "stopping without a leadership transfer; the other members will elect a leader: {}",
+            problem.getNow("timed out"));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.Member;
@@ -12,16 +13,16 @@ import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.tls.MemberTls;
+import io.balsa.raft.spi.RaftRuntime;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,16 +44,16 @@ final class MemberBootstrap {
   /** The timeout for queries to the members of a new cluster; short, because most of them aren't running yet. */
   private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(1);
 
+  private final RaftRuntime runtime;
   private final ServerConfig config;
   private final InitialCluster initialCluster;
   private final PeerPortClient peerPorts;
 
-  private MemberBootstrap(ServerConfig config, Optional<MemberTls> certificates) {
+  private MemberBootstrap(ServerConfig config, RaftRuntime runtime, PeerPort peerPort) {
+    this.runtime = runtime;
     this.config = config;
     this.initialCluster = initialCluster(config);
-    this.peerPorts =
-        new PeerPortClient(
-            certificates.map(MemberTls::toPeers).orElseGet(() -> MemberTls.toPeers(config)));
+    this.peerPorts = new PeerPortClient(peerPort);
   }
 
   /** Returns the initial members from the flags or, if they name a discovery service, from this service. */
@@ -71,13 +72,16 @@ final class MemberBootstrap {
   }
 
   /**
-   * @param certificates the certificates in files; empty if this member generates its own
    * @throws StartupException if the member has run before, or if the cluster to join doesn't respond or doesn't contain
    *     the member
    */
-  static MemberIdentity identify(ServerConfig config, Optional<MemberTls> certificates) {
-    MemberBootstrap bootstrap = new MemberBootstrap(config, certificates);
-    return config.joinsExisting() ? bootstrap.join() : bootstrap.bootstrap();
+  static MemberIdentity identify(
+      ServerConfig config, MemberEnvironment environment, PeerPort peerPort) {
+    try (ResourceStack resources = new ResourceStack()) {
+      MemberBootstrap bootstrap =
+          new MemberBootstrap(config, environment.runtime(resources), peerPort);
+      return config.joinsExisting() ? bootstrap.join() : bootstrap.bootstrap();
+    }
   }
 
   private MemberIdentity bootstrap() {
@@ -95,11 +99,11 @@ final class MemberBootstrap {
   }
 
   private MemberIdentity join() {
-    long deadline = System.nanoTime() + JOIN_ELECTIONS * config.raft().electionTimeoutNanos();
+    long deadline = runtime.nanoTime() + JOIN_ELECTIONS * config.raft().electionTimeoutNanos();
     List<MembersResponse> answers = queryOthers(true, JOIN_TIMEOUT);
-    while (answers.isEmpty() && !others().isEmpty() && System.nanoTime() - deadline < 0) {
+    while (answers.isEmpty() && !others().isEmpty() && runtime.nanoTime() < deadline) {
       log.info("waiting for a majority of the members at {}", others());
-      LockSupport.parkNanos(2 * config.raft().electionTimeoutNanos());
+      pause(runtime, config.raft().electionTimeout().multipliedBy(2));
       answers = queryOthers(true, JOIN_TIMEOUT);
     }
     if (answers.isEmpty()) {
@@ -190,14 +194,21 @@ final class MemberBootstrap {
     List<MembersResponse> answers = new ArrayList<>();
     for (CompletableFuture<MembersResponse> answer : queries) {
       try {
-        answers.add(answer.get());
-      } catch (ExecutionException e) {
+        answers.add(runtime.join(answer));
+      } catch (CompletionException e) {
         log.debug("can't query the member list of a peer", e);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new StartupException("interrupted while querying the other members", e);
       }
     }
     return answers;
+  }
+
+  /** Blocks between two queries. Throws a {@link StartupException} if the thread is interrupted. */
+  static void pause(RaftRuntime runtime, Duration duration) {
+    try {
+      var unused = runtime.await(new CompletableFuture<>(), duration);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while querying the other members", e);
+    }
   }
 }

@@ -7,34 +7,33 @@ import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.LogStore;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
-/** Creates the data directory of a member of a new cluster from a snapshot. Stateless. */
+/** Creates the data directory of a member of a new cluster from a snapshot. Immutable. */
 public final class MemberRestorer {
   /*
    * All files are written to DIR.restoring next to the data directory and fsynced; one rename then publishes them. A
@@ -49,7 +48,15 @@ public final class MemberRestorer {
 
   private static final long DEFAULT_BUMP = 1_000_000_000;
 
-  private MemberRestorer() {}
+  private final MemberEnvironment environment;
+  private final Disk disk;
+  private final Tuning tuning;
+
+  public MemberRestorer(MemberEnvironment environment, Tuning tuning) {
+    this.environment = environment;
+    this.disk = environment.disk();
+    this.tuning = tuning;
+  }
 
   /**
    * The member's flags, as for {@code balsa}, and the options that change the store's revision.
@@ -110,6 +117,11 @@ public final class MemberRestorer {
    * @throws RestoreException if the options are invalid or the directory can't be created
    */
   public static Result restore(Path snapshot, Options options) throws IOException {
+    return new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE).run(snapshot, options);
+  }
+
+  /** Like {@link #restore}, but creates the directory in the environment. The snapshot is a file of this machine. */
+  public Result run(Path snapshot, Options options) throws IOException {
     ServerConfig config = config(options);
     if (options.bumpRevision().isPresent()) {
       Revisions unused = Revisions.of(options, false); // Reports errors before reading the file.
@@ -128,7 +140,7 @@ public final class MemberRestorer {
     }
   }
 
-  private static ServerConfig config(Options options) {
+  private ServerConfig config(Options options) {
     List<String> flags = new ArrayList<>();
     flags.add("--name=" + options.name());
     flags.add("--initial-cluster-token=" + options.initialClusterToken());
@@ -143,22 +155,15 @@ public final class MemberRestorer {
       flags.add("--initial-cluster=" + options.initialCluster());
     }
     try {
-      return ServerConfig.of(Flags.parse(flags, new TreeMap<>()));
+      return ServerConfig.of(Flags.parse(flags, new TreeMap<>()), disk, tuning);
     } catch (UsageException e) {
       throw new RestoreException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private static void rejectExisting(Path target) throws IOException {
-    if (Files.notExists(target)) {
+  private void rejectExisting(Path target) throws IOException {
+    if (!disk.exists(target) || (disk.isDirectory(target) && disk.list(target).isEmpty())) {
       return;
-    }
-    if (Files.isDirectory(target)) {
-      try (Stream<Path> files = Files.list(target)) {
-        if (files.findAny().isEmpty()) {
-          return;
-        }
-      }
     }
     throw new RestoreException(
         "the data directory "
@@ -167,7 +172,7 @@ public final class MemberRestorer {
             + " directory with --data-dir");
   }
 
-  private static Result create(
+  private Result create(
       Path staging,
       Path target,
       ServerConfig config,
@@ -189,18 +194,18 @@ public final class MemberRestorer {
                 Boolean.toString(revisions.markCompacted())));
     MemberIdentity identity =
         new MemberIdentity(clusterId, self, config.name(), BootstrapInfo.restored(cluster));
-    try (DataDirectory directory = DataDirectory.open(staging, identity)) {
-      try (ThreadRuntime runtime = new ThreadRuntime()) {
+    try (DataDirectory directory = DataDirectory.open(disk, staging, identity, Optional.empty())) {
+      try (ResourceStack resources = new ResourceStack()) {
         List<Alarm> alarms = saved.alarms();
         long revision =
             saved.createState(
-                runtime,
+                environment.runtime(resources),
                 directory.state(),
                 config.state(),
                 progress,
                 () -> startNewCluster(directory, config, revisions, alarms));
-        FileTree.force(staging);
-        publish(Disk.ofSystem(), staging, target);
+        forceTree(staging);
+        publish(disk, staging, target);
         return new Result(
             target,
             clusterId,
@@ -209,15 +214,29 @@ public final class MemberRestorer {
             revision - revisions.bump(),
             revision);
       } finally {
-        FileTree.delete(staging); // Does nothing after the rename.
+        disk.deleteAll(staging); // Does nothing after the rename.
+      }
+    }
+  }
+
+  /** Makes a file durable, or a directory with its content. */
+  private void forceTree(Path path) throws IOException {
+    if (disk.isDirectory(path)) {
+      for (String name : disk.list(path)) {
+        forceTree(path.resolve(name));
+      }
+      disk.force(path);
+    } else {
+      try (DiskFile file = disk.open(path, Disk.Access.READ)) {
+        file.force();
       }
     }
   }
 
   /** Returns the new revision. */
-  private static long startNewCluster(
+  private long startNewCluster(
       DataDirectory directory, ServerConfig config, Revisions revisions, List<Alarm> alarms) {
-    try (LogStore log = MemberLogStore.at(directory.log())) {
+    try (LogStore log = environment.log(directory.log())) {
       OfflineLog.bootstrap(
           log,
           GroupId.DEFAULT,
@@ -277,17 +296,16 @@ public final class MemberRestorer {
   }
 
   /** Deletes the files of an interrupted restore. Fails if another restore holds the directory's lock. */
-  private static void deleteStaleStaging(Path staging) throws IOException {
-    if (Files.notExists(staging)) {
+  private void deleteStaleStaging(Path staging) throws IOException {
+    if (!disk.exists(staging)) {
       return;
     }
     Closeable lock =
-        Disk.ofSystem()
-            .lock(staging.resolve("lock"))
+        disk.lock(staging.resolve("lock"))
             .orElseThrow(
                 () -> new RestoreException("another restore is already writing to " + staging));
     try (lock) {
-      FileTree.delete(staging);
+      disk.deleteAll(staging);
     }
   }
 }

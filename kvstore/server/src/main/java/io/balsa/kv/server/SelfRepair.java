@@ -13,17 +13,15 @@ import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.kv.server.directory.RepairRecord;
+import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.tls.MemberTls;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +63,7 @@ public final class SelfRepair {
    * How long the other members are queried. The time is long enough for members that are still starting, for example
    * after a power failure.
    */
-  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
+  static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
 
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
@@ -78,12 +75,22 @@ public final class SelfRepair {
 
   private final ServerConfig config;
   private final RepairRecord repairRecord;
-  private final Clock clock;
+  private final MemberEnvironment environment;
+  private final Disk disk;
+  private final RaftRuntime runtime;
+  private final Duration queryTimeout;
 
-  SelfRepair(ServerConfig config, Clock clock) {
+  SelfRepair(
+      ServerConfig config,
+      MemberEnvironment environment,
+      RaftRuntime runtime,
+      Duration queryTimeout) {
     this.config = config;
-    this.repairRecord = new RepairRecord(Disk.ofSystem(), config.dataDir());
-    this.clock = clock;
+    this.environment = environment;
+    this.disk = environment.disk();
+    this.runtime = runtime;
+    this.queryTimeout = queryTimeout;
+    this.repairRecord = new RepairRecord(disk, config.dataDir());
   }
 
   /**
@@ -128,17 +135,19 @@ public final class SelfRepair {
   }
 
   private Optional<MemberIdentity> owner() {
-    return Files.isDirectory(config.dataDir())
-        ? DataDirectory.findIdentity(config.dataDir())
-        : Optional.empty();
+    return DataDirectory.findIdentity(disk, config.dataDir());
+  }
+
+  private Instant now() {
+    return Instant.ofEpochMilli(runtime.currentTimeMillis());
   }
 
   private void repair(
       MemberIdentity self, String damage, Optional<RepairRecord.PendingRepair> pending) {
     try (DataDirectory directory =
-        DataDirectory.open(config.dataDir(), self, config.storage().walDir())) {
+        DataDirectory.open(disk, config.dataDir(), self, config.storage().walDir())) {
       if (pending.isPresent() && pending.get().replacement().equals(self.member())) {
-        repairRecord.complete(clock.instant()); // Only this last step of the repair was missing.
+        repairRecord.complete(now()); // Only this last step of the repair was missing.
         return;
       }
       rejectRepeatedRepair(damage);
@@ -147,11 +156,11 @@ public final class SelfRepair {
       if (others.isEmpty()) {
         throw repairFailed(damage, "there is no other member to copy the data from");
       }
-      PeerPortClient peerPorts = new PeerPortClient(MemberTls.toPeers(config));
+      PeerPort port = environment.peerPort(config);
       MembersResponse members =
           query(
               others,
-              peer -> peerPorts.requestMembers(peer, true, RESPONSE_TIMEOUT),
+              peer -> new PeerPortClient(port).requestMembers(peer, true, RESPONSE_TIMEOUT),
               self,
               failures ->
                   repairFailed(
@@ -166,7 +175,7 @@ public final class SelfRepair {
       RepairRecord.PendingRepair repair = pending.orElseGet(() -> newRepair(self, members, damage));
       if (contains(members, self.member())) {
         repairRecord.begin(repair);
-        becomeReplacement(directory, repair, replace(self, repair, members, peerPorts));
+        becomeReplacement(directory, repair, replace(self, repair, members, port));
       } else {
         becomeReplacement(directory, repair, members);
       }
@@ -181,16 +190,14 @@ public final class SelfRepair {
       MemberIdentity self,
       RepairRecord.PendingRepair repair,
       MembersResponse members,
-      PeerPortClient peerPorts) {
+      PeerPort port) {
     Replacement request = replacement(self, repair);
-    MemberTls tls =
-        MemberTls.fromFiles(config).orElseGet(() -> MemberTls.in(config.dataDir(), config));
     Duration timeout =
         RESPONSE_TIMEOUT.plus(MemberReplacer.observationTime(config.raft().electionTimeout()));
-    try (Transport unused = tls.peerPort(config).confirm(request)) {
+    try (Transport unused = port.confirm(request)) {
       return query(
           others(self, members.getMembersList()),
-          peer -> peerPorts.replace(peer, request, timeout),
+          peer -> new PeerPortClient(port).replace(peer, request, timeout),
           self,
           failures ->
               repairFailed(
@@ -202,7 +209,7 @@ public final class SelfRepair {
   }
 
   private void rejectRepeatedRepair(String damage) {
-    long repairs = repairRecord.repairsWithin(REPAIRS_PERIOD, clock.instant());
+    long repairs = repairRecord.repairsWithin(REPAIRS_PERIOD, now());
     if (repairs >= REPAIRS_MAX) {
       throw repairFailed(
           damage,
@@ -246,13 +253,13 @@ public final class SelfRepair {
       Function<URI, CompletableFuture<MembersResponse>> request,
       MemberIdentity self,
       Function<String, StartupException> onTimeout) {
-    Instant deadline = clock.instant().plus(QUERY_TIMEOUT);
+    long deadline = runtime.nanoTime() + queryTimeout.toNanos();
     List<String> failures = new ArrayList<>();
     do {
       failures.clear();
       for (URI peer : others) {
         try {
-          MembersResponse answer = request.apply(peer).join();
+          MembersResponse answer = runtime.join(request.apply(peer));
           // A member that bootstraps again after the loss of its disk has the same cluster id.
           boolean knowsSelf =
               contains(answer, self.member())
@@ -265,8 +272,8 @@ public final class SelfRepair {
           failures.add(peer + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage());
         }
       }
-      LockSupport.parkNanos(RETRY_PAUSE.toNanos());
-    } while (clock.instant().isBefore(deadline));
+      MemberBootstrap.pause(runtime, RETRY_PAUSE);
+    } while (runtime.nanoTime() < deadline);
     throw onTimeout.apply(String.join("; ", failures));
   }
 
@@ -277,8 +284,7 @@ public final class SelfRepair {
             .filter(member -> member.getID() == self.member().value())
             .findFirst()
             .orElseThrow();
-    MemberId replacement =
-        MemberId.ofAdded(old.getPeerURLsList(), clock.instant().getEpochSecond());
+    MemberId replacement = MemberId.ofAdded(old.getPeerURLsList(), now().getEpochSecond());
     return new RepairRecord.PendingRepair(self.member(), replacement, damage);
   }
 
@@ -303,9 +309,9 @@ public final class SelfRepair {
       DataDirectory directory, RepairRecord.PendingRepair repair, MembersResponse members)
       throws IOException {
     directory.moveLogAside();
-    FileTree.delete(directory.state());
-    FileTree.delete(directory.snapshots());
-    Disk.ofSystem().force(directory.path());
+    disk.deleteAll(directory.state());
+    disk.deleteAll(directory.snapshots());
+    disk.force(directory.path());
     MemberIdentity old = directory.identity();
     directory.changeIdentity(
         new MemberIdentity(
@@ -313,7 +319,7 @@ public final class SelfRepair {
             repair.replacement(),
             old.name(),
             BootstrapInfo.joined(members.getMembersList())));
-    repairRecord.complete(clock.instant());
+    repairRecord.complete(now());
     log.warn(
         "member {} was replaced by new member {}, which copies its data from the other members",
         repair.old(),

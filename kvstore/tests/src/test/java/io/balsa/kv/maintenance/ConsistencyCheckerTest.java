@@ -10,7 +10,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.server.AuthClient;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.MemberClient;
-import io.balsa.kv.server.MemberComponents;
+import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.state.HiddenKeyBug;
 import io.balsa.kv.state.KvStateConfig;
@@ -40,12 +40,12 @@ final class ConsistencyCheckerTest {
 
   @TempDir private Path dir;
 
-  private static MemberComponents components(boolean isFaulty) {
-    return new MemberComponents() {
+  private static MemberEnvironment environment(boolean isFaulty) {
+    return new MemberEnvironment() {
 
       @Override
       public OrderedStore store(Path dir, KvStateConfig config) {
-        return isFaulty ? HiddenKeyBug.open(dir, config, COUNTER) : DEFAULT.store(dir, config);
+        return isFaulty ? HiddenKeyBug.open(dir, config, COUNTER) : SYSTEM.store(dir, config);
       }
     };
   }
@@ -53,9 +53,9 @@ final class ConsistencyCheckerTest {
   @Test
   void outvotedMemberStopsAndIsReplacedAtItsNextStart() throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 3);
-        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), components(true));
-        KvServer second = KvServer.start(cluster.member(1).config(QUICK), components(false));
-        KvServer third = KvServer.start(cluster.member(2).config(QUICK), components(false))) {
+        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), environment(true));
+        KvServer second = KvServer.start(cluster.member(1).config(QUICK), environment(false));
+        KvServer third = KvServer.start(cluster.member(2).config(QUICK), environment(false))) {
       second.ready().get(30, TimeUnit.SECONDS);
       third.ready().get(30, TimeUnit.SECONDS);
       try (MemberClient client = new MemberClient(cluster, 1)) {
@@ -82,9 +82,10 @@ final class ConsistencyCheckerTest {
   @Test
   void alarmIsRaisedWhileAuthenticationIsEnabled() throws Exception {
     try (Cluster cluster = TestClusters.stopped(dir, 2);
-        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), components(true));
+        KvServer faulty = KvServer.start(cluster.member(0).config(QUICK), environment(true));
         KvServer second =
-            KvServer.start(cluster.member(1).config("--bcrypt-cost=4", QUICK), components(false))) {
+            KvServer.start(
+                cluster.member(1).config("--bcrypt-cost=4", QUICK), environment(false))) {
       faulty.ready().get(30, TimeUnit.SECONDS);
       second.ready().get(30, TimeUnit.SECONDS);
       Channel root = new AuthClient(second.channel()).enableAuth().channel();

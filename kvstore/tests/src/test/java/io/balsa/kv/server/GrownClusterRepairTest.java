@@ -56,7 +56,7 @@ final class GrownClusterRepairTest {
       FileTree.delete(grown.member(0).dataDir());
       try (KvServer empty = KvServer.start(firstFlags)) {
         empty.ready().get(30, TimeUnit.SECONDS);
-        SelfRepair repair = new SelfRepair(grown.member(1).config(), SelfRepairTest.fastClock());
+        SelfRepair repair = SelfRepairTest.impatientRepair(grown.member(1).config());
         assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
             .hasMessageContaining("doesn't know this member");
       }

@@ -43,7 +43,7 @@ final class MemberFilesTest {
 
     @Override
     protected void run(Disk disk) throws Exception {
-      try (DataDirectory directory = DataDirectory.lockAndOpen(disk, DIRECTORY, SELF)) {
+      try (DataDirectory directory = DataDirectory.open(disk, DIRECTORY, SELF, Optional.empty())) {
         for (BootstrapInfo.Kind kind :
             List.of(BootstrapInfo.Kind.FORCING, BootstrapInfo.Kind.FORCED)) {
           MemberIdentity next = SELF.asOnlyMember(2, kind);
@@ -60,7 +60,7 @@ final class MemberFilesTest {
 
   private static MemberIdentity start(Disk disk) {
     MemberIdentity owner = DataDirectory.findIdentity(disk, DIRECTORY).orElse(SELF);
-    try (DataDirectory directory = DataDirectory.lockAndOpen(disk, DIRECTORY, owner)) {
+    try (DataDirectory directory = DataDirectory.open(disk, DIRECTORY, owner, Optional.empty())) {
       return directory.identity();
     }
   }

@@ -98,8 +98,8 @@ final class MoveLeaderTest {
   void leaderCatchesUpBeforeItConcludesThatAuthenticationIsOff(@TempDir Path other)
       throws Exception {
     AtomicBoolean isBehind = new AtomicBoolean();
-    MemberComponents lagging =
-        new MemberComponents() {
+    MemberEnvironment lagging =
+        new MemberEnvironment() {
           @Override
           public Replica replica(Replica node) {
             return new ReplicaWithBug(node) {

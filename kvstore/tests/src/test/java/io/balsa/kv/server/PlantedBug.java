@@ -26,7 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Bugs that {@code chaos --bug} builds into members to test its checkers. Released jars don't contain them. */
-enum PlantedBug implements MemberComponents {
+enum PlantedBug implements MemberEnvironment {
 
   /** Acknowledged writes are lost when a majority is killed. */
   REPLY_BEFORE_FSYNC {

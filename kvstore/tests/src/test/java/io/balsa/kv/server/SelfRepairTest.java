@@ -18,27 +18,24 @@ import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
-import io.balsa.kv.server.tls.MemberTls;
+import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -281,8 +278,7 @@ final class SelfRepairTest {
             .config(
                 "--data-dir=" + dir.resolve("copy"),
                 "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
-    boolean unused =
-        new SelfRepair(copy, fastClock()).repair(new DataCorruptionException("no log"));
+    boolean unused = impatientRepair(copy).repair(new DataCorruptionException("no log"));
   }
 
   private void assertNotReplaced() {
@@ -300,7 +296,7 @@ final class SelfRepairTest {
     assertThat(damage).contains(data("log").toString()).containsPattern("offset \\d+");
     cluster.member(1).stop();
     cluster.member(2).stop();
-    SelfRepair repair = new SelfRepair(cluster.member(DAMAGED).config(), fastClock());
+    SelfRepair repair = impatientRepair(cluster.member(DAMAGED).config());
     assertThatThrownBy(() -> repair.repair(new DataCorruptionException(damage)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(damage)
@@ -311,11 +307,10 @@ final class SelfRepairTest {
     assertThat(data("log")).as("the damaged log").isDirectory();
   }
 
-  /** Returns a clock that advances by ten seconds with each call. */
-  static Clock fastClock() {
-    Instant[] now = {Instant.parse("2026-01-01T00:00:00Z")};
-    InstantSource source = () -> now[0] = now[0].plus(Duration.ofSeconds(10));
-    return source.withZone(ZoneOffset.UTC);
+  /** Returns a repair that gives up after about two rounds of queries. Its runtime never starts a thread. */
+  static SelfRepair impatientRepair(ServerConfig config) {
+    return new SelfRepair(
+        config, MemberEnvironment.SYSTEM, new ThreadRuntime(), Duration.ofMillis(500));
   }
 
   @Test
@@ -377,15 +372,11 @@ final class SelfRepairTest {
             .setNewId(pending.replacement().value())
             .build();
     URI leader = URI.create(cluster.awaitLeader().peerUrl());
-    PeerPort port =
-        new PeerPort(
-            URI.create(cluster.member(DAMAGED).peerUrl()), false, 1 << 20, Optional.empty(), false);
+    PeerPort port = new TcpPeerPort(cluster.member(DAMAGED).config());
     try (Transport unused = port.confirm(replacement)) {
       for (int time = 0; time < 2; time++) {
         MembersResponse members =
-            new PeerPortClient(MemberTls.toPeers(cluster.member(0).config()))
-                .replace(leader, replacement, Duration.ofSeconds(20))
-                .join();
+            new PeerPortClient(port).replace(leader, replacement, Duration.ofSeconds(20)).join();
         assertThat(members.getMembersList()).extracting(Member::getID).contains(4711L);
       }
     }

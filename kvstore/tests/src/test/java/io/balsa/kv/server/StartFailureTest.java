@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** An embedding program may retry a failed start, so each attempt must release what it has acquired. */
 @Timeout(60)
 final class StartFailureTest {
-  private static final MemberComponents UNREADABLE_LOG =
-      new MemberComponents() {
+  private static final MemberEnvironment UNREADABLE_LOG =
+      new MemberEnvironment() {
         @Override
         public LogStore log(Path dir) {
           throw new StorageException("can't read the log");

@@ -169,19 +169,21 @@ public final class EtcdSnapshot implements SavedState {
       try {
         return use.get();
       } finally {
-        requireIntact(
-            isIntact); // If the file is damaged, this is also the reason for any exception.
+        // If the file is damaged, this is also the reason for any exception.
+        requireIntact(runtime, isIntact);
       }
     } finally {
       isCancelled = true;
-      isIntact.handle((result, failure) -> true).join(); // It reads the file, which is closed next.
+      // It reads the file, which is closed next.
+      runtime.join(isIntact.handle((result, failure) -> true));
     }
   }
 
-  private void requireIntact(CompletableFuture<Boolean> isIntact) throws IOException {
+  private void requireIntact(RaftRuntime runtime, CompletableFuture<Boolean> isIntact)
+      throws IOException {
     boolean matches;
     try {
-      matches = isIntact.join();
+      matches = runtime.join(isIntact);
     } catch (CompletionException e) {
       throw new IOException("can't read " + path, e.getCause());
     }

@@ -2,9 +2,9 @@ package io.balsa.kv.maintenance.snapshot;
 
 import io.balsa.kv.maintenance.snapshot.SnapshotEncoder.Origin;
 import io.balsa.kv.state.KvStateConfig;
-import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -151,7 +151,7 @@ public final class SnapshotArchive implements SavedState {
   public <T> T createState(
       RaftRuntime runtime, Path directory, KvStateConfig config, Progress progress, Supplier<T> use)
       throws IOException {
-    StateFiles.create(directory, this::extractDatabase);
+    config.stores().create(directory, this::extractDatabase);
     return use.get();
   }
 
@@ -173,29 +173,28 @@ public final class SnapshotArchive implements SavedState {
    * Extracts the database files into a directory and flushes them to disk. Then verifies the snapshot's hash again,
    * because the file may have changed since it was opened, or the disk may have returned incorrect data.
    */
-  public void extractDatabase(Path directory) throws IOException {
+  public void extractDatabase(Disk disk, Path directory) throws IOException {
     for (Item item : database) {
       Path target = directory.resolve(item.name().substring(SnapshotEncoder.DIRECTORY.length()));
-      try (FileChannel out =
-          FileChannel.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      try (DiskFile out = disk.open(target, Disk.Access.TRUNCATE)) {
         copy(item, out);
-        out.force(true);
+        out.force();
       }
     }
-    Disk.ofSystem().force(directory);
+    disk.force(directory);
     if (!skipsHashCheck && !Arrays.equals(hash, sha256(channel, channel.size() - HASH_BYTES))) {
       throw SnapshotDiagnosis.locate(file, channel, channel.size() - HASH_BYTES);
     }
   }
 
-  private void copy(Item item, FileChannel out) throws IOException {
-    long copied = 0;
-    while (copied < item.bytes()) {
-      long now = channel.transferTo(item.offset() + copied, item.bytes() - copied, out);
-      if (now <= 0) {
+  private void copy(Item item, DiskFile out) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, item.bytes()));
+    for (long copied = 0; copied < item.bytes(); copied += buffer.limit()) {
+      buffer.clear().limit((int) Math.min(BUFFER_BYTES, item.bytes() - copied));
+      if (channel.read(buffer, item.offset() + copied) <= 0) {
         throw new SnapshotException(file, "was truncated while it was read");
       }
-      copied += now;
+      out.writeFully(buffer.flip(), copied);
     }
   }
 

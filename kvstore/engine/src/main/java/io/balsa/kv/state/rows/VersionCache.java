@@ -1,8 +1,6 @@
 package io.balsa.kv.state.rows;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.MemoryPlan;
-import io.balsa.kv.model.MemoryPlan.Part;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +22,7 @@ public final class VersionCache {
   /** A cache that never contains a version. */
   public static final VersionCache DISABLED = new VersionCache(0, 0);
 
-  /** The base-2 logarithm of the number of shards, each of which has its own lock. */
+  /** The base-2 logarithm of the maximum number of shards, each of which has its own lock. */
   private static final int SHARD_BITS = 4;
 
   private static final int SLOTS_MIN = VersionShard.SLOTS_MIN << SHARD_BITS;
@@ -33,19 +31,17 @@ public final class VersionCache {
   /** The size of a slot with a key of 50 bytes. */
   private static final int SLOT_BYTES = 112;
 
-  private final VersionShard[] shards = new VersionShard[1 << SHARD_BITS];
+  private final VersionShard[] shards;
 
-  /** Creates a cache that grows to its part of the plan: 262,144 keys with the default heap. */
-  public VersionCache(MemoryPlan memory) {
-    this(slotsFor(memory.bytes(Part.VERSION_CACHE)), memory.valueCacheBytes());
+  /** @param slotsMax the number of keys to which the cache grows, a power of two */
+  public VersionCache(int slotsMax, long valueBytesMax) {
+    int count = Math.max(1, Math.min(1 << SHARD_BITS, slotsMax / VersionShard.SLOTS_MIN));
+    shards = new VersionShard[count];
+    Arrays.setAll(shards, shard -> new VersionShard(slotsMax / count, valueBytesMax / count));
   }
 
-  VersionCache(int slotsMax, long valueBytesMax) {
-    Arrays.setAll(
-        shards, shard -> new VersionShard(slotsMax >> SHARD_BITS, valueBytesMax >> SHARD_BITS));
-  }
-
-  static int slotsFor(long bytes) {
+  /** Returns the number of keys that fit into this memory: 262,144 with the default heap. */
+  public static int slotsFor(long bytes) {
     long slots = Long.highestOneBit(bytes / SLOT_BYTES);
     return (int) Math.max(SLOTS_MIN, Math.min(SLOTS_MAX, slots));
   }
@@ -134,6 +130,6 @@ public final class VersionCache {
 
   /** Uses the high bits, because the low ones select the set. */
   private VersionShard shardOf(int checksum) {
-    return shards[checksum >>> (Integer.SIZE - SHARD_BITS)];
+    return shards[(checksum >>> (Integer.SIZE - SHARD_BITS)) & (shards.length - 1)];
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * heap.
  */
 final class VersionShard {
-  static final int SLOTS_MIN = 64;
+  static final int SLOTS_MIN = 8;
 
   /** The checksum of a slot without a key. */
   static final int FREE = 0;

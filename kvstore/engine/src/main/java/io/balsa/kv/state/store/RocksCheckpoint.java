@@ -147,7 +147,7 @@ final class RocksCheckpoint implements Snapshot, StoreBackup {
     for (int i = 0; i < files; i++) {
       receiveFile(source, target);
     }
-    FileTree.forceOne(target);
+    FileTree.force(target);
   }
 
   private static void receiveFile(DataInputStream source, Path target) throws IOException {
@@ -168,7 +168,7 @@ final class RocksCheckpoint implements Snapshot, StoreBackup {
     if (computed != source.readInt()) {
       throw new IOException("the snapshot is damaged: checksum mismatch in " + name);
     }
-    FileTree.forceOne(file);
+    FileTree.force(file);
   }
 
   /** Copies exactly {@code size} bytes and returns their CRC32C. */

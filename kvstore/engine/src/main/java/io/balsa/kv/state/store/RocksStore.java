@@ -2,6 +2,7 @@ package io.balsa.kv.state.store;
 
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
@@ -22,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * database that it uses. A replaced or closed database is freed when the last reference to it is released.
  */
 public final class RocksStore implements OrderedStore {
+  public static final StoreFactory FACTORY = new Factory();
+
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
   private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
@@ -61,30 +64,25 @@ public final class RocksStore implements OrderedStore {
     }
   }
 
-  /** Writes the files of a database. */
-  @FunctionalInterface
-  public interface FilesWriter {
-    void writeFiles(Path database) throws IOException;
-  }
-
-  /**
-   * Creates a store from the files of a database. The directory must not contain a store yet.
-   *
-   * @throws IOException if the directory already contains a database or the files can't be written; the caller must
-   *     then delete the directory
-   * @throws io.balsa.raft.model.StorageException if the directory is unusable, damaged, or in use
-   */
-  public static void create(Path dir, FilesWriter writer) throws IOException {
-    try (StoreDirectory directory = StoreDirectory.open(dir)) {
-      Files.createDirectory(directory.active());
-      writer.writeFiles(directory.active());
-      directory.markCreated();
+  private static final class Factory implements StoreFactory {
+    @Override
+    public OrderedStore open(Path dir, RocksSettings settings) {
+      return RocksStore.open(dir, settings);
     }
-  }
 
-  /** Returns whether the directory contains a store, which may be incomplete. */
-  public static boolean exists(Path dir) {
-    return StoreDirectory.exists(dir);
+    @Override
+    public boolean exists(Path dir) {
+      return StoreDirectory.exists(dir);
+    }
+
+    @Override
+    public void create(Path dir, FilesWriter writer) throws IOException {
+      try (StoreDirectory directory = StoreDirectory.open(dir)) {
+        Files.createDirectory(directory.active());
+        writer.writeFiles(Disk.ofSystem(), directory.active());
+        directory.markCreated();
+      }
+    }
   }
 
   /** Returns the active database and adds a reference that the caller must release. */

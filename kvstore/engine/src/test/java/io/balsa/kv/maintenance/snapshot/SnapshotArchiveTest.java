@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.state.store.RocksSettings;
 import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ final class SnapshotArchiveTest {
           .isEqualTo(new SnapshotEncoder.Origin(0xcafe_cafe_cafe_cafeL, -2, "0.1.0"));
       assertThat(archive.bytes()).isEqualTo(bytes.length);
       Path database = Files.createDirectory(dir.resolve("db"));
-      archive.extractDatabase(database);
+      archive.extractDatabase(Disk.ofSystem(), database);
       assertThat(database.resolve("CURRENT")).content().startsWith("MANIFEST-");
       try (var files = Files.list(database)) {
         assertThat(files.mapToLong(path -> path.toFile().length()).sum())
@@ -53,7 +54,7 @@ final class SnapshotArchiveTest {
     Files.write(file, damaged);
     try (SnapshotArchive archive = SnapshotArchive.open(file, true)) {
       Path database = Files.createDirectory(dir.resolve("db"));
-      archive.extractDatabase(database);
+      archive.extractDatabase(Disk.ofSystem(), database);
       assertThat(database.resolve("CURRENT")).exists();
     }
   }

@@ -1,39 +1,107 @@
 package io.balsa.kv.state.store;
 
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** An ordered store on the heap, for simulations and tests. Any thread. */
+/**
+ * An ordered store on the heap, for simulations and tests. A flush writes all rows to one file, so a store that is opened
+ * again after a crash has lost the later writes. {@link OrderedStoreTest} holds it to RocksDB's behaviour. Thread-safe.
+ */
 public final class HeapStore implements OrderedStore {
-  private static final long MAGIC = 0x42414c5341484550L; // "BALSAHEP"
-  private static final byte[] FIRST_KEY = {};
-  private static final byte[] AFTER_LAST_KEY = {(byte) 0xff};
-  private static final int ROW_BYTES_MAX = 1 << 28;
+  /** The name of the file with the flushed rows. */
+  public static final String FILE = "rows";
 
+  /** Decides what depends on sizes, caches and hardware in RocksDB. */
+  public interface Faults {
+    Faults NONE = new Faults() {};
+
+    /** Whether a write fills the memtable, so that the store flushes on its own. */
+    default boolean flushesEarly() {
+      return false;
+    }
+
+    default boolean missesCache() {
+      return false;
+    }
+
+    /** Whether a read finds a block with a wrong checksum. */
+    default boolean readsDamage() {
+      return false;
+    }
+  }
+
+  /** Opens heap stores on a disk. */
+  public record Factory(Disk disk, Faults faults) implements StoreFactory {
+    @Override
+    public OrderedStore open(Path dir, RocksSettings settings) {
+      return new HeapStore(disk, dir, faults);
+    }
+
+    @Override
+    public boolean exists(Path dir) {
+      return disk.isDirectory(dir);
+    }
+
+    @Override
+    public void create(Path dir, FilesWriter writer) throws IOException {
+      disk.createDirectories(dir);
+      writer.writeFiles(disk, dir);
+    }
+  }
+
+  private final Disk disk;
+  private final Path dir;
+  private final Faults faults;
+  private final CompletableFuture<Void> damaged = new CompletableFuture<>();
   private volatile PersistentTree rows;
-  private volatile PersistentTree durable;
   private volatile boolean closed;
 
+  // Guarded by this.
+  private boolean isDirty;
+  private boolean isMemtableFull;
+
+  /** The size of the overwritten and deleted rows since the last {@link #reclaim}. */
+  private long garbageBytes;
+
+  /** Creates an empty store on a disk of its own. */
   public HeapStore() {
-    this(PersistentTree.EMPTY);
+    this(new MemoryDisk(), Path.of("/state"), Faults.NONE);
   }
 
-  private HeapStore(PersistentTree rows) {
-    this.rows = rows;
-    this.durable = rows;
+  private HeapStore(Disk disk, Path dir, Faults faults) {
+    this.disk = disk;
+    this.dir = dir;
+    this.faults = faults;
+    try {
+      disk.createDirectories(dir);
+      disk.force(dir); // RocksDB writes a new manifest, which makes the recovered state durable.
+      Path file = dir.resolve(FILE);
+      this.rows = disk.exists(file) ? RowsFile.decode(disk.read(file)) : PersistentTree.EMPTY;
+    } catch (IOException e) {
+      throw failure(e);
+    }
   }
 
-  /** Returns the store after a simulated crash, with the rows of the last {@link #flush}, {@link #restore} or {@link #close}. */
+  /** Returns the store after a crash, with the rows that were flushed last. */
   public HeapStore afterCrash() {
-    return new HeapStore(durable);
+    return new HeapStore(disk, dir, faults);
+  }
+
+  @Override
+  public CompletableFuture<Void> damaged() {
+    return damaged;
   }
 
   @Override
@@ -42,48 +110,80 @@ public final class HeapStore implements OrderedStore {
     return new HeapSnapshot(rows);
   }
 
+  /** Like RocksDB, refuses writes while a full memtable can't be flushed. */
   @Override
   public synchronized void write(StoreWrites writes) {
     ensureOpen();
-    PersistentTree next = rows;
-    for (Map.Entry<byte[], byte[]> row : writes.all().entrySet()) {
-      next =
-          StoreWrites.isDeletion(row.getValue())
-              ? next.remove(row.getKey())
-              : next.put(row.getKey(), row.getValue());
+    if (isMemtableFull) {
+      flush();
     }
-    rows = next;
+    rows = apply(writes, rows);
+    isDirty = true;
+    isMemtableFull = faults.flushesEarly();
+  }
+
+  private PersistentTree apply(StoreWrites writes, PersistentTree before) {
+    PersistentTree after = before;
+    for (Map.Entry<byte[], byte[]> row : writes.all().entrySet()) {
+      byte[] value = row.getValue();
+      after =
+          StoreWrites.isDeletion(value)
+              ? after.remove(row.getKey())
+              : after.put(row.getKey(), value);
+      garbageBytes += row.getKey().length + value.length;
+    }
+    garbageBytes -= after.bytes() - before.bytes();
+    return after;
   }
 
   @Override
   public synchronized void flush() {
     ensureOpen();
-    durable = rows;
+    if (isDirty) {
+      save(rows);
+    }
+  }
+
+  private void save(PersistentTree durable) {
+    try {
+      disk.replace(dir, FILE, RowsFile.encode(durable));
+    } catch (IOException e) {
+      throw failure(e);
+    }
+    rows = durable;
+    isDirty = false;
+    isMemtableFull = false;
+  }
+
+  private StorageException failure(IOException e) {
+    String message = "can't use " + dir + ": " + e;
+    return StorageException.isShortage(e)
+        ? new StorageException.Retryable(message, e)
+        : new StorageException(message, e);
+  }
+
+  /** Like a checkpoint of RocksDB, flushes the store. */
+  private synchronized byte[] checkpoint() {
+    flush();
+    return RowsFile.encode(rows);
   }
 
   @Override
   public Snapshot capture() {
-    ensureOpen();
-    PersistentTree captured = rows;
-    return sink -> writeRows(captured, sink);
+    byte[] file = checkpoint();
+    return sink -> {
+      sink.writeInt(file.length);
+      sink.write(file);
+    };
   }
 
-  /** A backup with a single file in memory. */
   @Override
   public StoreBackup backup() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (Snapshot captured = capture()) {
-      captured.writeTo(new DataOutputStream(bytes));
-    } catch (IOException e) {
-      throw new AssertionError("writing to memory can't fail", e);
-    }
-    byte[] rowBytes = bytes.toByteArray();
-    StoreBackup.Part part =
-        new StoreBackup.Part("rows", rowBytes.length, () -> new ByteArrayInputStream(rowBytes));
+    byte[] file = checkpoint();
     return new StoreBackup() {
       @Override
       public List<Part> parts() {
-        return List.of(part);
+        return List.of(new Part(FILE, file.length, () -> new ByteArrayInputStream(file)));
       }
 
       @Override
@@ -91,78 +191,53 @@ public final class HeapStore implements OrderedStore {
     };
   }
 
-  private static void writeRows(PersistentTree captured, DataOutputStream sink) throws IOException {
-    sink.writeLong(MAGIC);
-    try (StoreCursor cursor =
-        captured.cursor(FIRST_KEY, AFTER_LAST_KEY, OrderedReader.Direction.UP)) {
-      while (cursor.next()) {
-        sink.writeInt(cursor.key().length);
-        sink.write(cursor.key());
-        sink.writeInt(cursor.value().length);
-        sink.write(cursor.value());
-      }
-    }
-    sink.writeInt(-1);
-  }
-
   @Override
-  public void restore(DataInputStream snapshot, RestoreValidator validator) throws IOException {
+  public synchronized void restore(DataInputStream snapshot, RestoreValidator validator)
+      throws IOException {
     ensureOpen();
-    HeapStore incoming = new HeapStore(readRows(snapshot));
-    try (StoreSnapshot received = incoming.snapshot()) {
-      incoming.write(validator.validate(received));
+    byte[] file = snapshot.readNBytes(Math.max(0, snapshot.readInt()));
+    if (!RowsFile.isIntact(file)) {
+      throw new IOException("the snapshot is damaged or truncated");
     }
-    synchronized (this) {
-      rows = incoming.rows;
-      durable = rows;
+    PersistentTree incoming = RowsFile.decode(file);
+    try (StoreSnapshot received = new HeapSnapshot(incoming)) {
+      save(apply(validator.validate(received), incoming));
     }
+    garbageBytes = 0;
   }
 
-  private static PersistentTree readRows(DataInputStream in) throws IOException {
-    if (in.readLong() != MAGIC) {
-      throw new IOException("not a snapshot of a heap store");
-    }
-    PersistentTree read = PersistentTree.EMPTY;
-    for (int keySize = in.readInt(); keySize != -1; keySize = in.readInt()) {
-      byte[] key = readBytes(in, keySize);
-      read = read.put(key, readBytes(in, in.readInt()));
-    }
-    return read;
-  }
-
-  private static byte[] readBytes(DataInputStream in, int size) throws IOException {
-    if (size < 0 || size > ROW_BYTES_MAX) {
-      throw new IOException("the snapshot is damaged: invalid row size " + size);
-    }
-    byte[] bytes = new byte[size];
-    in.readFully(bytes);
-    return bytes;
-  }
-
-  /** Does nothing, because the garbage collector frees unreachable rows. */
   @Override
-  public void reclaim() {
+  public synchronized void reclaim() {
+    flush();
+    garbageBytes = 0;
+  }
+
+  @Override
+  public synchronized long sizeBytes() {
+    return liveBytes() + garbageBytes;
+  }
+
+  @Override
+  public long liveBytes() {
     ensureOpen();
-  }
-
-  @Override
-  public long sizeBytes() {
     return Math.max(1, rows.bytes());
   }
 
   @Override
   public long cacheBytes() {
+    ensureOpen();
     return 0;
   }
 
   @Override
-  public long liveBytes() {
-    return sizeBytes();
-  }
-
-  @Override
   public synchronized void close() {
-    durable = rows;
+    try {
+      if (!closed) {
+        flush();
+      }
+    } catch (StorageException e) {
+      // As in RocksDB, the unflushed writes are lost.
+    }
     closed = true;
   }
 
@@ -173,25 +248,41 @@ public final class HeapStore implements OrderedStore {
   }
 
   /** An immutable tree. The reference count only detects reads after the last release. */
-  private static final class HeapSnapshot implements StoreSnapshot {
-    private final PersistentTree rows;
+  private final class HeapSnapshot implements StoreSnapshot {
+    private final PersistentTree tree;
     private final RefCount refs = new RefCount();
     private volatile boolean released;
 
-    HeapSnapshot(PersistentTree rows) {
-      this.rows = rows;
+    HeapSnapshot(PersistentTree tree) {
+      this.tree = tree;
     }
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-      ensureRetained();
-      return rows.get(key);
+      return read().get(key);
     }
 
     @Override
     public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
-      ensureRetained();
-      return rows.cursor(fromKey, toKey, direction);
+      return read().cursor(fromKey, toKey, direction);
+    }
+
+    @Override
+    public OrderedReader inMemory() {
+      return new OrderedReader() {
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+          if (faults.missesCache()) {
+            throw new DiskReadException();
+          }
+          return HeapSnapshot.this.get(key);
+        }
+
+        @Override
+        public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
+          throw new DiskReadException();
+        }
+      };
     }
 
     @Override
@@ -201,13 +292,22 @@ public final class HeapStore implements OrderedStore {
 
     @Override
     public void close() {
-      released = refs.release();
+      if (refs.release()) {
+        released = true;
+      }
     }
 
-    private void ensureRetained() {
+    private PersistentTree read() {
       if (released) {
         throw new IllegalStateException("the snapshot is released");
       }
+      if (faults.readsDamage()) {
+        DataCorruptionException damage =
+            new DataCorruptionException("block checksum mismatch in " + dir);
+        damaged.completeExceptionally(damage);
+        throw damage;
+      }
+      return tree;
     }
   }
 }

@@ -4,8 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.Snapshot;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +22,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -22,17 +32,110 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OrderedStoreTest {
   enum Kind {
     HEAP,
-    ROCKS
+    ROCKS;
+
+    StoreFactory stores() {
+      return this == ROCKS
+          ? RocksStore.FACTORY
+          : new HeapStore.Factory(Disk.ofSystem(), HeapStore.Faults.NONE);
+    }
   }
 
   @TempDir Path dir;
   private final Random random = new Random(61);
 
   private OrderedStore open(Kind kind) {
-    return switch (kind) {
-      case HEAP -> new HeapStore();
-      case ROCKS -> RocksStore.open(dir, new RocksSettings(1 << 16, 1 << 20, (byte) (5 * 23), -1));
-    };
+    return open(kind, "store");
+  }
+
+  private OrderedStore open(Kind kind, String name) {
+    return kind.stores()
+        .open(dir.resolve(name), new RocksSettings(1 << 16, 1 << 20, (byte) (5 * 23), -1));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void restoreDurablyReplacesRowsUnlessItsSnapshotIsTruncated(Kind kind) throws IOException {
+    TreeMap<Bytes, Bytes> sent = new TreeMap<>();
+    TreeMap<Bytes, Bytes> old = new TreeMap<>();
+    ByteArrayOutputStream stream = new ByteArrayOutputStream();
+    try (OrderedStore source = open(kind, "source")) {
+      source.write(someWrites(sent));
+      try (Snapshot captured = source.capture()) {
+        source.write(someWrites(new TreeMap<>()));
+        captured.writeTo(new DataOutputStream(stream));
+      }
+    }
+    IntFunction<DataInputStream> without =
+        missing ->
+            new DataInputStream(
+                new ByteArrayInputStream(stream.toByteArray(), 0, stream.size() - missing));
+    try (OrderedStore store = open(kind)) {
+      store.write(someWrites(old));
+      assertThatThrownBy(() -> store.restore(without.apply(1), rows -> new StoreWrites()))
+          .isInstanceOf(IOException.class);
+      try (StoreSnapshot retained = store.snapshot()) {
+        store.restore(without.apply(0), rows -> someWrites(sent));
+        assertAllRows(retained, old);
+      }
+    }
+    assertStored(kind, "store", sent);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void backupAndClosedStoreContainUnflushedWrites(Kind kind) throws IOException {
+    TreeMap<Bytes, Bytes> rows = new TreeMap<>();
+    assertThat(kind.stores().exists(dir.resolve("copy"))).isFalse();
+    try (OrderedStore store = open(kind)) {
+      store.write(someWrites(rows));
+      try (StoreBackup backup = store.backup()) {
+        kind.stores().create(dir.resolve("copy"), (disk, database) -> copy(backup, database));
+      }
+      assertStored(kind, "copy", rows);
+      store.write(someWrites(rows));
+    }
+    assertStored(kind, "store", rows);
+  }
+
+  private static void copy(StoreBackup backup, Path database) throws IOException {
+    for (StoreBackup.Part part : backup.parts()) {
+      try (InputStream content = part.content().open()) {
+        Files.copy(content, database.resolve(part.name()));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void deletedRowsOccupySpaceUntilItIsReclaimed(Kind kind) {
+    byte[] key = {1};
+    byte[] value = new byte[20_000];
+    random.nextBytes(value);
+    try (OrderedStore store = open(kind)) {
+      StoreWrites writes = new StoreWrites();
+      writes.put(key, value);
+      store.write(writes);
+      writes.delete(key);
+      store.write(writes);
+      assertThat(store.sizeBytes()).isGreaterThan(value.length);
+      store.reclaim();
+      assertThat(store.sizeBytes()).isPositive().isLessThan(value.length);
+    }
+  }
+
+  private void assertStored(Kind kind, String name, NavigableMap<Bytes, Bytes> rows) {
+    assertThat(kind.stores().exists(dir.resolve(name))).isTrue();
+    try (OrderedStore store = open(kind, name);
+        StoreSnapshot snapshot = store.snapshot()) {
+      assertAllRows(snapshot, rows);
+    }
+  }
+
+  private static void assertAllRows(StoreSnapshot snapshot, NavigableMap<Bytes, Bytes> rows) {
+    assertThat(walk(snapshot.cursor(new byte[0], new byte[] {-1}, Direction.UP)))
+        .isNotEmpty()
+        .isEqualTo(List.copyOf(rows.entrySet()));
   }
 
   @ParameterizedTest

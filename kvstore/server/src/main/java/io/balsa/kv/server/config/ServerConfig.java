@@ -3,6 +3,7 @@ package io.balsa.kv.server.config;
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
 import io.balsa.kv.engine.EngineConfig;
+import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
@@ -21,6 +22,7 @@ import io.balsa.kv.server.port.HttpEndpoint.ConsoleLocation;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.watch.WatchConfig;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
@@ -78,7 +80,8 @@ public record ServerConfig(
     ConsistencySettings consistency,
     SlowLimits slowLimits,
     QuotaSettings quotas,
-    Optional<Supplier<CallTracer>> tracing)
+    Optional<Supplier<CallTracer>> tracing,
+    Tuning tuning)
     implements EngineConfig {
 
   /**
@@ -118,14 +121,19 @@ public record ServerConfig(
 
   /** @throws UsageException if a flag has an invalid value */
   public static ServerConfig of(Flags flags) {
+    return of(flags, Disk.ofSystem(), Tuning.NONE);
+  }
+
+  /** Like {@link #of(Flags)}, for a data directory on the given disk. */
+  public static ServerConfig of(Flags flags, Disk disk, Tuning tuning) {
     try {
-      return read(flags);
+      return read(flags, disk, tuning);
     } catch (UsageException e) {
       throw flags.withSource(e);
     }
   }
 
-  private static ServerConfig read(Flags flags) {
+  private static ServerConfig read(Flags flags, Disk disk, Tuning tuning) {
     String name = flags.get("name");
     Path dataDir = Path.of(flags.given("data-dir").orElse(name + ".etcd"));
     Urls urls = urls(flags);
@@ -142,12 +150,12 @@ public record ServerConfig(
         urls,
         clientTls,
         peerTls,
-        initialCluster(flags, name, urls, DataDirectory.hasIdentity(dataDir)),
+        initialCluster(flags, name, urls, DataDirectory.hasIdentity(disk, dataDir)),
         joinsExisting(flags),
         flags.isOn("force-new-cluster"),
         memory,
         DescriptorPlan.ofProcess(),
-        raft(flags, memory),
+        raft(flags, memory, tuning),
         clientPort,
         http(flags, clientPort.messageBytesMax(), urls),
         (int) flags.number("max-txn-ops", 1, 1 << 20),
@@ -171,7 +179,8 @@ public record ServerConfig(
             flags.duration("warning-unary-request-duration"),
             flags.duration("warning-apply-duration")),
         QuotaFlags.parse(flags),
-        tracing(flags));
+        tracing(flags),
+        tuning);
   }
 
   private static Optional<ClusterDiscovery> discovery(Flags flags) {
@@ -246,9 +255,15 @@ public record ServerConfig(
     return List.of();
   }
 
+  /** The silence after which a connection to a peer is replaced. The minimum tolerates pauses under short timeouts. */
+  public Duration peerLivenessTimeout() {
+    return Duration.ofMillis(Math.max(2_000, 3 * raft.electionTimeout().toMillis()));
+  }
+
   public KvStateConfig state() {
-    return KvStateConfig.of(memory, descriptors.stateFiles())
-        .withCompaction(new CompactionConfig(compactionBatch, compactionPause));
+    return tuning.state(
+        KvStateConfig.of(memory, descriptors.stateFiles())
+            .withCompaction(new CompactionConfig(compactionBatch, compactionPause)));
   }
 
   @Override
@@ -263,9 +278,15 @@ public record ServerConfig(
 
   @Override
   public WatchConfig watch() {
-    return WatchConfig.of(memory)
-        .withMaxRequestBytes(clientPort.requestBytesMax())
-        .withProgressInterval(watchProgressInterval);
+    return tuning.watch(
+        WatchConfig.of(memory)
+            .withMaxRequestBytes(clientPort.requestBytesMax())
+            .withProgressInterval(watchProgressInterval));
+  }
+
+  @Override
+  public LeaseConfig leases() {
+    return tuning.leases(LeaseConfig.of(raft.electionTimeout()));
   }
 
   @Override
@@ -367,7 +388,7 @@ public record ServerConfig(
     return Math.min(bytes, jvm);
   }
 
-  private static RaftConfig raft(Flags flags, MemoryPlan memory) {
+  private static RaftConfig raft(Flags flags, MemoryPlan memory, Tuning tuning) {
     Duration election = Duration.ofMillis(flags.number("election-timeout", 1, ELECTION_MILLIS_MAX));
     Duration request = Duration.ofSeconds(5).plus(election.multipliedBy(2));
     // Two followers may be catching up with different entries.
@@ -375,25 +396,26 @@ public record ServerConfig(
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
     long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
-      return RaftConfig.builder()
-          .heartbeatInterval(
-              Duration.ofMillis(flags.number("heartbeat-interval", 1, ELECTION_MILLIS_MAX)))
-          .electionTimeout(election)
-          .proposalTimeout(request)
-          .readTimeout(request)
-          .commandBytesMax(memory.commandBytes())
-          .uncommittedBytesMax(memory.bytes(Part.LOG_ENTRIES))
-          .inboxBytesMax(memory.bytes(Part.RAFT_INBOX))
-          .entryCacheBytesMax(memory.bytes(Part.LOG_ENTRIES))
-          .inflightBytesMax(inflightBytes)
-          .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
-          .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
-          .snapshotEveryEntries(flags.number("snapshot-count", 1, Long.MAX_VALUE))
-          .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
-          .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
-          .bootstrapQuorum(bootstrapQuorum(flags))
-          .quiesceAfter(Duration.ZERO) // Quiescence only helps hosts with many groups.
-          .build();
+      RaftConfig.Builder raft =
+          RaftConfig.builder()
+              .heartbeatInterval(
+                  Duration.ofMillis(flags.number("heartbeat-interval", 1, ELECTION_MILLIS_MAX)))
+              .electionTimeout(election)
+              .proposalTimeout(request)
+              .readTimeout(request)
+              .commandBytesMax(memory.commandBytes())
+              .uncommittedBytesMax(memory.bytes(Part.LOG_ENTRIES))
+              .inboxBytesMax(memory.bytes(Part.RAFT_INBOX))
+              .entryCacheBytesMax(memory.bytes(Part.LOG_ENTRIES))
+              .inflightBytesMax(inflightBytes)
+              .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
+              .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
+              .snapshotEveryEntries(flags.number("snapshot-count", 1, Long.MAX_VALUE))
+              .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
+              .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
+              .bootstrapQuorum(bootstrapQuorum(flags))
+              .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.
+      return tuning.raft(raft).build();
     } catch (InvalidConfigException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
     }

@@ -7,10 +7,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,25 +70,30 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartupException also if this directory doesn't contain the member's log
    */
   public static DataDirectory open(Path dir, MemberIdentity self, Optional<Path> walDir) {
-    LogLocation logLocation = LogLocation.of(Disk.ofSystem(), dir, walDir);
+    requireAccess(dir);
+    return open(Disk.ofSystem(), dir, self, walDir);
+  }
+
+  /** Like {@link #open(Path, MemberIdentity, Optional)}, on any disk, and without {@link #requireAccess}. */
+  public static DataDirectory open(
+      Disk disk, Path dir, MemberIdentity self, Optional<Path> walDir) {
+    LogLocation logLocation = LogLocation.of(disk, dir, walDir);
     try {
-      boolean isNew = validate(dir, self, logLocation);
+      boolean isNew = !disk.exists(dir);
+      if (!isNew && verifyIdentity(disk, dir, self).isEmpty()) {
+        rejectUnknownFiles(disk, dir, logLocation);
+      }
       logLocation.verify();
       if (isNew) {
-        createForOwnerOnly(dir);
+        disk.createPrivateDirectory(dir);
       }
-      if (!logLocation.isDefault() && Files.notExists(logLocation.path())) {
-        createForOwnerOnly(logLocation.path());
+      if (!logLocation.isDefault() && !disk.exists(logLocation.path())) {
+        disk.createPrivateDirectory(logLocation.path());
       }
     } catch (IOException e) {
       throw unusable(dir, e);
     }
-    return lockAndOpen(Disk.ofSystem(), dir, logLocation, self);
-  }
-
-  /** Like {@link #open}, but doesn't check for unknown files. */
-  public static DataDirectory lockAndOpen(Disk disk, Path dir, MemberIdentity self) {
-    return lockAndOpen(disk, dir, LogLocation.of(disk, dir, Optional.empty()), self);
+    return lockAndOpen(disk, dir, logLocation, self);
   }
 
   private static DataDirectory lockAndOpen(
@@ -128,23 +131,17 @@ public final class DataDirectory implements AutoCloseable {
         e);
   }
 
-  /** Creates the directory with access for its owner only, and missing parent directories with default permissions. */
-  private static void createForOwnerOnly(Path dir) throws IOException {
-    Path parent = dir.toAbsolutePath().getParent();
-    if (parent != null) {
-      Files.createDirectories(parent);
-    }
-    if (dir.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createDirectory(
-          dir, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    } else {
-      Files.createDirectory(dir);
-    }
-  }
-
   /** Whether a member has started in this directory before. */
   public static boolean hasIdentity(Path dir) {
-    return Files.exists(dir.resolve(IDENTITY));
+    return hasIdentity(Disk.ofSystem(), dir);
+  }
+
+  public static boolean hasIdentity(Disk disk, Path dir) {
+    try {
+      return disk.exists(dir.resolve(IDENTITY));
+    } catch (IOException e) {
+      return false; // Opening the directory reports the error.
+    }
   }
 
   /**
@@ -194,11 +191,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns true if the directory doesn't exist yet. Throws if the member can't use an existing directory. */
-  private static boolean validate(Path dir, MemberIdentity self, LogLocation logLocation)
-      throws IOException {
+  /** Throws a {@link StartupException} if the path exists on this machine, but this process can't use it as a directory. */
+  public static void requireAccess(Path dir) {
     if (Files.notExists(dir)) {
-      return true;
+      return;
     }
     if (!Files.isDirectory(dir)) {
       throw new StartupException("the data directory " + dir + " is not a directory");
@@ -206,31 +202,27 @@ public final class DataDirectory implements AutoCloseable {
     if (!Files.isWritable(dir) || !Files.isReadable(dir)) {
       throw new StartupException("the data directory " + dir + " isn't readable and writable");
     }
-    if (verifyIdentity(Disk.ofSystem(), dir, self).isEmpty()) {
-      rejectUnknownFiles(dir, logLocation);
-    }
-    return false;
   }
 
   /** Rejects a directory without an identity if it contains any files except those of an interrupted first start. */
-  private static void rejectUnknownFiles(Path dir, LogLocation logLocation) throws IOException {
-    try (Stream<Path> files = Files.list(dir.toAbsolutePath().normalize())) {
-      Optional<String> unknown =
-          files
-              // The directory in --wal-dir may be inside the data directory. It must be empty, too.
-              .filter(file -> logLocation.isDefault() || !logLocation.path().startsWith(file))
-              .map(file -> file.getFileName().toString())
-              .filter(name -> !name.equals(LOCK) && !name.equals(IDENTITY + ".tmp"))
-              .filter(name -> !HARMLESS.contains(name))
-              .findFirst();
-      if (unknown.isPresent()) {
-        throw new StartupException(
-            "the data directory "
-                + dir
-                + " isn't a Balsa data directory: it contains '"
-                + unknown.get()
-                + "' but no identity file. Check --data-dir. If the directory belongs to a member, keep it and restore its file 'identity'");
-      }
+  private static void rejectUnknownFiles(Disk disk, Path dir, LogLocation logLocation)
+      throws IOException {
+    Optional<String> unknown =
+        disk.list(dir).stream()
+            .map(dir.toAbsolutePath().normalize()::resolve)
+            // The directory in --wal-dir may be inside the data directory. It must be empty, too.
+            .filter(file -> logLocation.isDefault() || !logLocation.path().startsWith(file))
+            .map(file -> file.getFileName().toString())
+            .filter(name -> !name.equals(LOCK) && !name.equals(IDENTITY + ".tmp"))
+            .filter(name -> !HARMLESS.contains(name))
+            .findFirst();
+    if (unknown.isPresent()) {
+      throw new StartupException(
+          "the data directory "
+              + dir
+              + " isn't a Balsa data directory: it contains '"
+              + unknown.get()
+              + "' but no identity file. Check --data-dir. If the directory belongs to a member, keep it and restore its file 'identity'");
     }
   }
 
@@ -334,7 +326,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Moves the damaged Raft log aside for later analysis, so that a new log can be created. */
   public void moveLogAside() throws IOException {
-    DamagedLogs.moveAside(logLocation, dir);
+    DamagedLogs.moveAside(disk, logLocation, dir);
     logLocation.forget();
   }
 

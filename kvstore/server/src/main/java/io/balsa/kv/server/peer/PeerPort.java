@@ -1,51 +1,37 @@
 package io.balsa.kv.server.peer;
 
-import io.balsa.kv.members.MemberReplacer;
-import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.Replacement;
+import io.balsa.kv.request.PeerNetwork;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
-import io.balsa.raft.transport.netty.NettyTransport;
-import io.balsa.raft.transport.netty.NettyTransportBuilder;
-import io.balsa.raft.transport.netty.TlsMode;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
-import io.balsa.raft.transport.netty.tls.TlsContexts;
 import java.net.URI;
+import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The settings of this member's peer port.
- *
- * @param tls empty if this member has no certificate for connections to other members
- * @param verifiesAddresses whether the certificate of a connecting member must be valid for the member's IP address
- */
-public record PeerPort(
-    URI listen,
-    boolean reusePort,
-    long sendQueueBytes,
-    Optional<TlsContexts> tls,
-    boolean verifiesAddresses) {
+/** A member's peer port, and its way to those of others: TCP, or a simulated network. Thread-safe. */
+public interface PeerPort {
+  /** Sends a query to a peer URL without being a peer. Doesn't block; the future fails after the timeout. */
+  CompletableFuture<Bytes> query(URI peerUrl, Bytes question, Duration timeout);
 
-  NettyTransportBuilder transport(MemberId self, long clusterId) {
-    NettyTransportBuilder transport =
-        NettyTransport.builder(self.toNodeId())
-            .clusterId(clusterId)
-            .bind(MemberUrls.address(listen))
-            .reusePort(reusePort);
-    // A member with an http URL also accepts TLS, because its URL in the member list may already
-    // be an https URL before the member is restarted.
-    tls.ifPresent(
-        contexts ->
-            transport
-                .tls(contexts)
-                .tlsMode(MemberUrls.isTls(listen) ? TlsMode.REQUIRE : TlsMode.ACCEPT)
-                .verifyClientAddresses(verifiesAddresses));
-    return transport;
+  /**
+   * Occupies the port until the result is run, which may be done repeatedly.
+   *
+   * @throws io.balsa.kv.model.StartupException if the port can't be bound
+   */
+  Runnable reserve();
+
+  /** Creates the connections of a member, whose data directory must be open. */
+  Connections open(MemberId self, long clusterId, UnknownPeerHandler unknownPeers);
+
+  /** The connections of a running member to the other members. */
+  interface Connections extends PeerNetwork {
+    /** Returns the transport for Raft's messages. Starting it binds the port, and closing it closes all connections. */
+    Transport transport();
   }
 
   /**
@@ -54,7 +40,7 @@ public record PeerPort(
    *
    * @throws io.balsa.raft.model.InvalidConfigException if the port can't be bound
    */
-  public Transport confirm(Replacement request) {
+  default Transport confirm(Replacement request) {
     Bytes expected = Bytes.wrap(PeerPortClient.confirmation(request).toByteArray());
     UnknownPeerHandler handler =
         new UnknownPeerHandler() {
@@ -67,9 +53,7 @@ public record PeerPort(
           }
         };
     Transport transport =
-        transport(new MemberId(request.getNewId()), request.getClusterId())
-            .unknownPeerHandler(handler)
-            .build();
+        open(new MemberId(request.getNewId()), request.getClusterId(), handler).transport();
     transport.start(
         new Transport.Inbound() {
           @Override

@@ -1,27 +1,21 @@
 package io.balsa.kv.server.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.members.PeerPortService;
 import io.balsa.kv.proto.members.MembersRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.transport.netty.NettyTransport;
-import io.balsa.raft.transport.netty.tls.TlsContexts;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The client of {@link PeerPortService}: queries a peer port without being a peer. Thread-safe; no method blocks. */
 public final class PeerPortClient {
-  private final TlsContexts tls;
+  private final PeerPort port;
 
-  /** @param tls the contexts for requests to https URLs */
-  public PeerPortClient(TlsContexts tls) {
-    this.tls = tls;
+  public PeerPortClient(PeerPort port) {
+    this.port = port;
   }
 
   /** Requests the member list. A linearizable read requires a leader. The future fails after the timeout. */
@@ -38,7 +32,7 @@ public final class PeerPortClient {
   }
 
   /** Completes if the process at the URL is the one that requests this replacement. */
-  CompletableFuture<?> confirm(URI peer, Replacement replacement, Duration timeout) {
+  public CompletableFuture<?> confirm(URI peer, Replacement replacement, Duration timeout) {
     return request(peer, confirmation(replacement), timeout);
   }
 
@@ -48,10 +42,7 @@ public final class PeerPortClient {
 
   private CompletableFuture<MembersResponse> request(
       URI peer, MembersRequest question, Duration timeout) {
-    InetSocketAddress address = MemberUrls.unresolvedAddress(peer);
-    Bytes encoded = Bytes.wrap(question.toByteArray());
-    return NettyTransport.query(
-            address, encoded, timeout, MemberUrls.isTls(peer) ? Optional.of(tls) : Optional.empty())
+    return port.query(peer, Bytes.wrap(question.toByteArray()), timeout)
         .thenApply(PeerPortClient::parse);
   }
 

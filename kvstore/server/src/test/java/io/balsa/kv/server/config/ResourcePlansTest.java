@@ -23,7 +23,7 @@ final class ResourcePlansTest {
     assertThat(config.raft().uncommittedBytesMax()).isEqualTo(plan.bytes(Part.LOG_ENTRIES));
     assertThat(config.raft().inflightBytesMax()).isLessThan(plan.bytes(Part.SEND_QUEUES));
     assertThat(config.watch().liveQueueBytesMax()).isEqualTo(plan.bytes(Part.WATCH_QUEUE));
-    assertThat(config.state().memory()).isEqualTo(plan);
+    assertThat(config.state().limits().valueCacheBytes()).isEqualTo(plan.valueCacheBytes());
   }
 
   @Test

@@ -48,11 +48,26 @@ public interface Disk {
   /** Returns whether the file or directory exists. Throws an exception if an I/O error prevents the check. */
   boolean exists(Path file) throws IOException;
 
+  /** Returns whether the path is a directory; false if that can't be determined. */
+  default boolean isDirectory(Path path) {
+    try {
+      var unused = list(path);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Returns the sorted names of a directory's files and subdirectories. */
   List<String> list(Path directory) throws IOException;
 
   /** Creates the directory and its parents. Their names are durable on return, even if they already existed. */
   void createDirectories(Path directory) throws IOException;
+
+  /** Like {@link #createDirectories}, for a new directory that only its owner may access, where permissions exist. */
+  default void createPrivateDirectory(Path directory) throws IOException {
+    createDirectories(directory);
+  }
 
   /** Renames a file atomically, replacing any file with the new name. */
   void rename(Path from, Path to) throws IOException;

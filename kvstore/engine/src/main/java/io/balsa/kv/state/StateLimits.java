@@ -1,0 +1,35 @@
+package io.balsa.kv.state;
+
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.model.MemoryPlan.Part;
+import io.balsa.kv.state.rows.VersionCache;
+
+/**
+ * The sizes of the state machine's batches and caches. Immutable.
+ *
+ * @param batchBytes the memory for the writes and events of the commands that are applied together
+ * @param responseBytes the memory for the responses of a batch, unless {@link ApplyHooks} provide it
+ * @param versionSlots the number of keys in the version cache, a power of two
+ * @param hashInterval the number of log entries between two state hashes; equal on all members
+ */
+public record StateLimits(
+    long batchBytes,
+    long responseBytes,
+    int versionSlots,
+    long valueCacheBytes,
+    long hashInterval) {
+  private static final long HASH_INTERVAL = 1_000;
+
+  static StateLimits of(MemoryPlan memory) {
+    return new StateLimits(
+        memory.bytes(Part.APPLY_BATCH),
+        memory.bytes(Part.RESPONSES),
+        VersionCache.slotsFor(memory.bytes(Part.VERSION_CACHE)),
+        memory.valueCacheBytes(),
+        HASH_INTERVAL);
+  }
+
+  VersionCache newVersionCache() {
+    return new VersionCache(versionSlots, valueCacheBytes);
+  }
+}

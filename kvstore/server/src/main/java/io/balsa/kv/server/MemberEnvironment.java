@@ -1,0 +1,83 @@
+package io.balsa.kv.server;
+
+import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.request.Replica;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.server.peer.TcpPeerPort;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import java.nio.file.Path;
+
+/**
+ * The time, disk and network of a member. The defaults are those of this machine. The simulator replaces them, and tests
+ * inject faulty components to verify that bugs are detected. Used by the thread that starts the member.
+ */
+public interface MemberEnvironment {
+  MemberEnvironment SYSTEM = new MemberEnvironment() {};
+
+  /** For data that is deleted with the member: never waits for the disk. */
+  MemberEnvironment TEMPORARY =
+      new MemberEnvironment() {
+        @Override
+        public LogStore log(Path dir) {
+          return FileLogStore.on(Disk.ofSystemWithoutFlush(), dir, SEGMENT_BYTES);
+        }
+      };
+
+  /**
+   * The size of a log segment. With smaller segments, more flushes would have to switch to a new file. With larger
+   * ones, log compaction would free disk space later.
+   */
+  long SEGMENT_BYTES = 16L << 20;
+
+  /** Returns a runtime that can be used until the resources are closed. */
+  default RaftRuntime runtime(ResourceStack resources) {
+    ThreadRuntime runtime = new ThreadRuntime();
+    resources.add("the runtime", runtime::close);
+    return runtime;
+  }
+
+  default int processors() {
+    return Runtime.getRuntime().availableProcessors();
+  }
+
+  default Disk disk() {
+    return Disk.ofSystem();
+  }
+
+  default FreeDiskSpace freeSpace(DataDirectory directory) {
+    return FreeDiskSpace.of(directory.state(), directory.log());
+  }
+
+  default PeerPort peerPort(ServerConfig config) {
+    return new TcpPeerPort(config);
+  }
+
+  /** Opens the Raft log, and creates it if necessary. */
+  default LogStore log(Path dir) {
+    return FileLogStore.on(disk(), dir, SEGMENT_BYTES);
+  }
+
+  default OrderedStore store(Path dir, KvStateConfig config) {
+    return config.openStore(dir);
+  }
+
+  default EventSource events(KvStateMachine state) {
+    return state.events();
+  }
+
+  /** Returns the replica that handles proposals and reads. */
+  default Replica replica(Replica node) {
+    return node;
+  }
+}

@@ -1,0 +1,106 @@
+package io.balsa.kv.server.peer;
+
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.members.MemberUrls;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.MemoryPlan.Part;
+import io.balsa.kv.model.NoResponseException;
+import io.balsa.kv.proto.members.Replacement;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.port.ReservedPort;
+import io.balsa.kv.server.tls.MemberTls;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.transport.netty.NettyTransport;
+import io.balsa.raft.transport.netty.NettyTransportBuilder;
+import io.balsa.raft.transport.netty.RequestFailedException;
+import io.balsa.raft.transport.netty.TlsMode;
+import io.balsa.raft.transport.netty.UnknownPeerHandler;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+
+/** The peer port on TCP, with TLS if the flags ask for it. Thread-safe. */
+public final class TcpPeerPort implements PeerPort {
+  private final ServerConfig config;
+  private final URI listen;
+  private final TlsContexts toPeers;
+
+  /** @throws io.balsa.kv.model.StartupException if a certificate file is missing or invalid */
+  public TcpPeerPort(ServerConfig config) {
+    this.config = config;
+    this.listen = config.urls().listenPeer().get(0);
+    this.toPeers = MemberTls.toPeers(config);
+  }
+
+  @Override
+  public CompletableFuture<Bytes> query(URI peerUrl, Bytes question, Duration timeout) {
+    Optional<TlsContexts> tls = MemberUrls.isTls(peerUrl) ? Optional.of(toPeers) : Optional.empty();
+    return NettyTransport.query(MemberUrls.unresolvedAddress(peerUrl), question, timeout, tls);
+  }
+
+  @Override
+  public Runnable reserve() {
+    return ReservedPort.bind(MemberUrls.address(listen), "peers", config.reusePort())::close;
+  }
+
+  @Override
+  public Connections open(MemberId self, long clusterId, UnknownPeerHandler unknownPeers) {
+    NettyTransportBuilder transport =
+        NettyTransport.builder(self.toNodeId())
+            .clusterId(clusterId)
+            .bind(MemberUrls.address(listen))
+            .reusePort(config.reusePort())
+            .outboundBytesMax(config.memory().bytes(Part.SEND_QUEUES))
+            .livenessTimeout(config.peerLivenessTimeout())
+            .unknownPeerHandler(unknownPeers);
+    if (config.peerTls().isEnabled()) {
+      // A member with an http URL also accepts TLS, because its URL in the member list may already
+      // be an https URL before the member is restarted.
+      transport
+          .tls(config.peerTls().isSelfSigned() ? MemberTls.peerPort(config) : toPeers)
+          .tlsMode(MemberUrls.isTls(listen) ? TlsMode.REQUIRE : TlsMode.ACCEPT)
+          .verifyClientAddresses(config.peerTls().verifiesAddresses());
+    }
+    return new TcpConnections(transport.build(), new PeerPortClient(this));
+  }
+
+  private record TcpConnections(NettyTransport transport, PeerPortClient peerPorts)
+      implements Connections {
+    @Override
+    public void serve(Function<Bytes, CompletableFuture<Bytes>> handler) {
+      transport.setRequestHandler((from, request) -> handler.apply(request));
+    }
+
+    @Override
+    public CompletableFuture<Bytes> request(NodeId member, Bytes request, Duration timeout) {
+      return transport.request(member, request, timeout).exceptionally(TcpConnections::rethrow);
+    }
+
+    private static Bytes rethrow(Throwable failure) {
+      Throwable cause = KvException.unwrap(failure);
+      throw cause instanceof RequestFailedException failed
+          ? new NoResponseException(failed, failed.isOutcomeUnknown())
+          : new CompletionException(cause);
+    }
+
+    @Override
+    public Optional<Duration> connectionAge(NodeId member) {
+      return transport.connectionAge(member);
+    }
+
+    @Override
+    public void remove(NodeId member) {
+      transport.removePeer(member);
+    }
+
+    @Override
+    public CompletableFuture<?> confirm(URI peerUrl, Replacement request, Duration timeout) {
+      return peerPorts.confirm(peerUrl, request, timeout);
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.balsa.kv.simulator.member;
+
+import io.balsa.kv.lease.LeaseConfig;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.StateLimits;
+import io.balsa.kv.state.store.StoreFactory;
+import io.balsa.kv.watch.WatchConfig;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * The limits of all members of a run. The seed makes each either tiny or as in production, so that rare paths become
+ * frequent. The switch {@code small-limits} turns this off.
+ */
+final class SeededLimits {
+  private static final long KIB = 1 << 10;
+
+  private final long seed;
+  private final boolean isEnabled;
+
+  SeededLimits(World world) {
+    this.seed = world.random("limits").nextLong();
+    this.isEnabled = world.isEnabled("small-limits", 0.95);
+  }
+
+  /** Returns one of the values, and the same one for each call with this name. */
+  long choose(String name, long usual, long... small) {
+    int choice = new SplittableRandom(seed + name.hashCode()).nextInt(small.length + 1);
+    return isEnabled && choice < small.length ? small[choice] : usual;
+  }
+
+  Duration electionTimeout() {
+    return Duration.ofMillis(choose("election", 1000, 500));
+  }
+
+  List<String> flags() {
+    return List.of(
+        "--election-timeout=" + electionTimeout().toMillis(),
+        "--bcrypt-cost=4",
+        "--balsa-memory=" + (choose("memory", 64, 32) << 20),
+        "--snapshot-count=" + choose("snapshot count", 10_000, 5, 20, 60),
+        "--snapshot-catchup-entries=" + choose("kept entries", 5_000, 0, 3, 30),
+        "--compaction-batch-limit=" + choose("compaction batch", 1000, 2, 10),
+        "--compaction-sleep-interval=" + choose("compaction pause", 10, 1, 30) + "ms",
+        "--compact-hash-check-time=" + choose("comparison pause", 10, 1, 2) + "s");
+  }
+
+  Tuning tuning(StoreFactory stores) {
+    return new Tuning() {
+      @Override
+      public RaftConfig.Builder raft(RaftConfig.Builder config) {
+        return tuneRaft(config);
+      }
+
+      @Override
+      public KvStateConfig state(KvStateConfig config) {
+        return tuneState(config, stores);
+      }
+
+      @Override
+      public WatchConfig watch(WatchConfig config) {
+        return tuneWatch(config);
+      }
+
+      @Override
+      public LeaseConfig leases(LeaseConfig config) {
+        return tuneLeases(config);
+      }
+    };
+  }
+
+  /** Leaves the budgets to the memory plan. */
+  private RaftConfig.Builder tuneRaft(RaftConfig.Builder config) {
+    RaftConfig usual = config.build();
+    return config
+        .appendEntriesMax((int) choose("append entries", usual.appendEntriesMax(), 4))
+        .inflightAppendsMax((int) choose("appends in flight", usual.inflightAppendsMax(), 4))
+        .snapshotChunkBytes((int) choose("chunk", 32 * KIB, 4 * KIB));
+  }
+
+  private KvStateConfig tuneState(KvStateConfig config, StoreFactory stores) {
+    StateLimits usual = config.limits();
+    return new KvStateConfig(
+        config.compaction(),
+        config.memtableBytes(),
+        config.blockCacheBytes(),
+        choose("range cache", config.rangeCacheBytes(), 8 * KIB, 64 * KIB),
+        (int) choose("segment keys", config.segmentKeys(), 1, 2, 4),
+        new StateLimits(
+            choose("apply batch", usual.batchBytes(), 256, 4 * KIB),
+            usual.responseBytes(),
+            (int) choose("version slots", usual.versionSlots(), 8, 32),
+            choose("value cache", usual.valueCacheBytes(), 0, 64 * KIB),
+            choose("hash interval", usual.hashInterval(), 2, 5, 20)),
+        config.openFilesMax(),
+        stores);
+  }
+
+  private WatchConfig tuneWatch(WatchConfig usual) {
+    return new WatchConfig(
+        (int) choose("watch revisions", usual.historyRevisionsMax(), 1, 5),
+        choose("watch response", usual.responseBytesMax(), 200),
+        choose("watch fragment", usual.fragmentBytes(), 100, KIB),
+        choose("watch buffer", usual.streamBufferBytesMax(), 300, 4 * KIB),
+        choose("watch queue", usual.liveQueueBytesMax(), 300, 4 * KIB),
+        usual.progressInterval());
+  }
+
+  private LeaseConfig tuneLeases(LeaseConfig usual) {
+    return new LeaseConfig(
+        usual.electionTimeout(),
+        usual.tick(),
+        (int) choose("expiry batch", usual.expiryBatchMax(), 1, 3),
+        usual.expiryPause(),
+        Duration.ofMillis(choose("checkpoints", usual.checkpointInterval().toMillis(), 300, 900)),
+        (int) choose("checkpoint batch", usual.checkpointBatchMax(), 1, 3));
+  }
+}

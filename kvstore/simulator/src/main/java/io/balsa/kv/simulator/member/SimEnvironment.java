@@ -1,0 +1,121 @@
+package io.balsa.kv.simulator.member;
+
+import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.server.MemberEnvironment;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.peer.PeerPort;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The time, disk and network of one simulated process. */
+final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
+  /** Marks a state with a damaged block that no read has found yet. It is copied and deleted with the state. */
+  static final Path BAD_BLOCK = SimMember.STATE_DIR.resolve("bad-block");
+
+  private static final long RESERVE_BYTES = 64 << 10;
+  private static final int READS_PER_BAD_BLOCK = 30;
+
+  private final SimMember member;
+  private final SimProcess process;
+  private final SeededLimits limits;
+  private final Disk disk;
+  private final long flushPercent;
+  private final long missPercent;
+  private boolean hasBadBlock;
+  private @Nullable LogStore log;
+
+  SimEnvironment(SimMember member, SimProcess process) {
+    this.member = member;
+    this.process = process;
+    this.limits = member.machines.limits;
+    this.disk = member.disk().mount(process);
+    this.flushPercent = limits.choose("early flushes", 0, 0, 1, 10);
+    this.missPercent = limits.choose("cache misses", 0, 10, 70);
+  }
+
+  Tuning tuning() {
+    return limits.tuning(new HeapStore.Factory(disk, this));
+  }
+
+  Optional<LogStore> openedLog() {
+    return Optional.ofNullable(log);
+  }
+
+  @Override
+  public RaftRuntime runtime(ResourceStack resources) {
+    return process;
+  }
+
+  @Override
+  public int processors() {
+    return (int) limits.choose("processors", 8, 1, 2);
+  }
+
+  @Override
+  public Disk disk() {
+    return disk;
+  }
+
+  @Override
+  public FreeDiskSpace freeSpace(DataDirectory directory) {
+    return new FreeDiskSpace() {
+      @Override
+      public long usableBytes() {
+        return member.freeBytes();
+      }
+
+      @Override
+      public long reserveBytes() {
+        return RESERVE_BYTES;
+      }
+    };
+  }
+
+  @Override
+  public PeerPort peerPort(ServerConfig config) {
+    return member.machines.peerPorts.portOf(process, config);
+  }
+
+  @Override
+  public LogStore log(Path dir) {
+    log = FileLogStore.on(disk, dir, limits.choose("log segment", 64, 4, 16) << 10);
+    return log;
+  }
+
+  @Override
+  public OrderedStore store(Path dir, KvStateConfig config) {
+    hasBadBlock = member.disk().files().exists(BAD_BLOCK);
+    return config.openStore(dir);
+  }
+
+  @Override
+  public boolean flushesEarly() {
+    return process.random().nextInt(100) < flushPercent;
+  }
+
+  @Override
+  public boolean missesCache() {
+    return process.random().nextInt(100) < missPercent;
+  }
+
+  /** Only reads on the member's own lanes find the block. */
+  @Override
+  public boolean readsDamage() {
+    return hasBadBlock
+        && World.currentProcess().equals(Optional.of(process))
+        && process.random().nextInt(READS_PER_BAD_BLOCK) == 0;
+  }
+}

@@ -1,0 +1,222 @@
+package io.balsa.kv.simulator.member;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.server.MemberRestorer;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.state.store.HeapStore;
+import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.SimProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** A machine with its disk, on which one process of a member runs at a time. No method blocks. */
+public final class SimMember {
+  public static final Path DATA_DIR = Path.of("/data");
+
+  static final Path STATE_DIR = DATA_DIR.resolve("state");
+
+  final SimMembers machines;
+  private final String name;
+  private final SimDisk disk;
+  private List<String> flags = List.of();
+  private @Nullable MemberProcess latest;
+  private long freeBytes = 1L << 40;
+
+  SimMember(SimMembers machines, String name) {
+    this.machines = machines;
+    this.name = name;
+    this.disk = new SimDisk(machines.world, name);
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public String peerUrl() {
+    return "http://" + name + ":2380";
+  }
+
+  public String clientUrl() {
+    return "http://" + name + ":2379";
+  }
+
+  public SimDisk disk() {
+    return disk;
+  }
+
+  // The process.
+
+  /** Runs {@code balsa} with these flags, which override the machine's name and URLs and the seed's limits. */
+  @CanIgnoreReturnValue
+  public MemberProcess start(List<String> given) {
+    flags = List.copyOf(given);
+    List<String> all = new ArrayList<>(machines.limits.flags());
+    all.add("--name=" + name);
+    all.add("--data-dir=" + DATA_DIR);
+    all.add("--listen-peer-urls=http://0.0.0.0:2380");
+    all.add("--initial-advertise-peer-urls=" + peerUrl());
+    all.add("--advertise-client-urls=" + clientUrl());
+    all.addAll(given);
+    latest = new MemberProcess(this, Flags.parse(all, new TreeMap<>()));
+    return latest;
+  }
+
+  /** Starts with the flags of the last start. */
+  @CanIgnoreReturnValue
+  public MemberProcess restart() {
+    return start(flags);
+  }
+
+  /** Returns the process, also while it starts or stops. */
+  public Optional<MemberProcess> process() {
+    return isUp() ? Optional.ofNullable(latest) : Optional.empty();
+  }
+
+  public boolean isUp() {
+    return latest != null && latest.runtime().isAlive();
+  }
+
+  public boolean isReady() {
+    return latest != null && latest.isReady();
+  }
+
+  public Optional<Engine> engine() {
+    return process().flatMap(MemberProcess::engine);
+  }
+
+  public Optional<Dispatcher> dispatcher() {
+    return process().flatMap(MemberProcess::dispatcher);
+  }
+
+  /** Sends SIGTERM. */
+  public void stop() {
+    process().ifPresent(MemberProcess::stop);
+  }
+
+  /** Sends SIGKILL. The member loses its unflushed state, but the disk keeps its cache. */
+  public void crash() {
+    process().ifPresent(process -> process.runtime().crash());
+  }
+
+  public void losePower() {
+    machines.peerPorts.onPowerFailure(name);
+    disk.losePower();
+  }
+
+  // The disk.
+
+  /** Returns the identity in the data directory, even that of a removed member. */
+  public Optional<MemberIdentity> identity() {
+    try {
+      return Optional.of(MemberIdentity.decode(disk.files().content(DATA_DIR.resolve("identity"))));
+    } catch (IOException missing) {
+      return Optional.empty();
+    }
+  }
+
+  public void wipe() {
+    disk.wipe();
+  }
+
+  public void copyDiskFrom(SimMember other) {
+    disk.restore(other.disk.copy());
+  }
+
+  /** Flips a bit in a file of the log. Returns false if nothing was changed. The member may never read this bit. */
+  @CanIgnoreReturnValue
+  public boolean damageLog() {
+    return disk.flipBit(file -> file.startsWith(DATA_DIR.resolve("log"))).isPresent();
+  }
+
+  /** Damages the flushed state of a stopped member, which its next start detects. Returns false if there is none. */
+  @CanIgnoreReturnValue
+  public boolean damageState() {
+    return disk.flipBit(STATE_DIR.resolve(HeapStore.FILE)::equals).isPresent();
+  }
+
+  /** Damages the state of a stopped member so that only some reads fail. Returns false if there is no state. */
+  @CanIgnoreReturnValue
+  public boolean damageStateBlock() {
+    boolean hasState = disk.files().exists(STATE_DIR.resolve(HeapStore.FILE));
+    if (hasState) {
+      disk.files().replace(SimEnvironment.BAD_BLOCK, new byte[0]);
+    }
+    return hasState;
+  }
+
+  /** Sets the free space that the member measures, of which 64 KiB are its reserve. Doesn't make writes fail. */
+  public void setFreeBytes(long bytes) {
+    freeBytes = bytes;
+  }
+
+  long freeBytes() {
+    return freeBytes;
+  }
+
+  /**
+   * Runs {@code balsactl snapshot restore} on the empty disk, without increasing the revision.
+   *
+   * @param snapshot a saved snapshot in either format
+   * @param cluster the members of the new cluster, including this one
+   * @return completes when the member can be started. Fails with the tool's exception
+   */
+  public CompletableFuture<MemberRestorer.Result> restore(
+      byte[] snapshot, boolean standby, List<SimMember> cluster) {
+    return restore(snapshot, standby, cluster, 0);
+  }
+
+  /** Like {@link #restore(byte[], boolean, List)}, with {@code --bump-revision}. */
+  public CompletableFuture<MemberRestorer.Result> restore(
+      byte[] snapshot, boolean standby, List<SimMember> cluster, long bump) {
+    MemberRestorer.Options options =
+        new MemberRestorer.Options(
+            name,
+            SimMembers.peerUrls(cluster),
+            "etcd-cluster",
+            peerUrl(),
+            Optional.of(DATA_DIR),
+            standby,
+            Optional.of(bump),
+            Optional.empty(),
+            false,
+            (bytes, total) -> {});
+    SimProcess tool = machines.world.newProcess(name);
+    SimEnvironment environment = new SimEnvironment(this, tool);
+    return CompletableFuture.supplyAsync(
+            () -> runRestore(environment, snapshot, options), tool::spawn)
+        .whenCompleteAsync(
+            (result, failure) -> tool.crash(), exit -> machines.world.after(0, exit));
+  }
+
+  /** The tool reads the snapshot from a real file. */
+  private static MemberRestorer.Result runRestore(
+      SimEnvironment environment, byte[] snapshot, MemberRestorer.Options options) {
+    try {
+      Path file = Files.createTempFile("balsa-simulator", ".db");
+      try {
+        return new MemberRestorer(environment, environment.tuning())
+            .run(Files.write(file, snapshot), options);
+      } finally {
+        Files.delete(file);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

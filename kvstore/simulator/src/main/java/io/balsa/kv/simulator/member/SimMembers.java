@@ -1,0 +1,72 @@
+package io.balsa.kv.simulator.member;
+
+import io.balsa.kv.simulator.peer.PeerPorts;
+import io.balsa.raft.testkit.world.SimNetwork;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** The machines of a run, in any number of clusters, with their network and the limits that the seed has chosen. */
+public final class SimMembers {
+  final World world;
+  final PeerPorts peerPorts;
+  final SeededLimits limits;
+  private final SimNetwork network;
+  private final List<SimMember> all = new ArrayList<>();
+  private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
+
+  /** Creates a calm network of a random quality. */
+  public SimMembers(World world) {
+    this(world, new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI)));
+  }
+
+  public SimMembers(World world, SimNetwork network) {
+    this.world = world;
+    this.network = network;
+    this.peerPorts = new PeerPorts(network);
+    this.limits = new SeededLimits(world);
+  }
+
+  /** Creates a machine with an empty disk. The name is its host name. */
+  public SimMember create(String name) {
+    SimMember member = new SimMember(this, name);
+    all.add(member);
+    return member;
+  }
+
+  public List<SimMember> all() {
+    return List.copyOf(all);
+  }
+
+  public SimNetwork network() {
+    return network;
+  }
+
+  /** Returns the election timeout of members whose flags don't set one. */
+  public Duration electionTimeout() {
+    return limits.electionTimeout();
+  }
+
+  /** Returns the flag {@code --initial-cluster}. */
+  public static String initialCluster(List<SimMember> members) {
+    return "--initial-cluster=" + peerUrls(members);
+  }
+
+  static String peerUrls(List<SimMember> members) {
+    return members.stream()
+        .map(member -> member.name() + "=" + member.peerUrl())
+        .collect(Collectors.joining(","));
+  }
+
+  public void addListener(MemberListener listener) {
+    listeners.add(listener);
+  }
+
+  void tell(Consumer<MemberListener> event) {
+    world.check(() -> listeners.forEach(event));
+  }
+}

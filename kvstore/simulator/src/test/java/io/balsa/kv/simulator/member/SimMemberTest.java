@@ -1,0 +1,134 @@
+package io.balsa.kv.simulator.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The life cycle of whole members in virtual time. */
+final class SimMemberTest {
+  private static final long MINUTE = 60 * World.SECOND;
+
+  @AutoClose private final World world = new World(1, Set.of("small-limits"));
+  private final SimMembers machines = new SimMembers(world);
+  private final List<SimMember> members = Stream.of("a", "b", "c").map(machines::create).toList();
+  private final SimMember first = members.get(0);
+
+  @Test
+  void powerFailureLosesTheUnflushedStateButNoWrite() {
+    startAll();
+    put(0);
+    List<Long> recovered = new ArrayList<>();
+    machines.addListener(
+        new MemberListener() {
+          @Override
+          public void onOpened(MemberProcess process, Engine engine) {
+            recovered.add(revision(process.member()));
+          }
+        });
+    members.forEach(SimMember::losePower);
+    startAll();
+    assertThat(recovered).containsExactly(1L, 1L, 1L);
+    assertThat(members).allMatch(member -> revision(member) == 2);
+  }
+
+  @Test
+  void memberWithDamagedStateReplacesItself() {
+    startAll();
+    put(0);
+    MemberId before = first.identity().orElseThrow().member();
+    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
+    first.damageState();
+    first.restart();
+    assertThat(world.await(first::isReady, MINUTE)).isTrue();
+    assertThat(first.identity().orElseThrow().member()).isNotEqualTo(before);
+    assertThat(revision(first)).isEqualTo(2);
+  }
+
+  @Test
+  void wipedMemberIsRefused() {
+    startAll();
+    first.wipe();
+    assertThat(world.join(first.restart().exited()).message())
+        .contains("has already been bootstrapped");
+  }
+
+  @Test
+  void forcedMemberContinuesAlone() {
+    startAll();
+    put(0);
+    members.forEach(SimMember::crash);
+    first.start(List.of("--force-new-cluster"));
+    assertThat(world.await(first::isReady, MINUTE)).isTrue();
+    assertThat(revision(first)).isEqualTo(2);
+  }
+
+  @Test
+  void leaseExpiresAndHistoryIsRemovedOnEveryMember() {
+    startAll();
+    propose(
+        KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(3)));
+    put(7);
+    world.sleep(2 * World.SECOND);
+    assertThat(members).allMatch(member -> state(member).leases().count() == 1);
+    world.sleep(2 * World.SECOND);
+    assertThat(members).allMatch(member -> state(member).leases().count() == 0);
+    assertThat(members).noneMatch(member -> state(member).compactionDone(3).isDone());
+    world.sleep(20 * World.SECOND);
+    assertThat(members).allMatch(member -> state(member).compactionDone(3).isDone());
+  }
+
+  @Test
+  void stoppedMemberNoLongerWaitsForItsCluster() {
+    first.start(List.of(SimMembers.initialCluster(members)));
+    world.sleep(20 * World.SECOND);
+    CompletableFuture<Void> ready = first.engine().orElseThrow().ready();
+    assertThat(ready).isNotDone();
+    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
+    assertThat(ready).isCompletedExceptionally();
+  }
+
+  private void startAll() {
+    List<String> flags =
+        List.of(SimMembers.initialCluster(members), "--auto-compaction-retention=10s");
+    members.forEach(member -> member.start(flags));
+    assertThat(world.await(() -> members.stream().allMatch(SimMember::isReady), MINUTE)).isTrue();
+  }
+
+  private Exit stop(SimMember member) {
+    MemberProcess process = member.process().orElseThrow();
+    member.stop();
+    return world.join(process.exited());
+  }
+
+  private void put(long lease) {
+    propose(
+        KvCommand.newBuilder()
+            .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setLease(lease)));
+  }
+
+  private void propose(KvCommand.Builder command) {
+    world.join(first.engine().orElseThrow().context().router().propose(command));
+  }
+
+  private static KvStateMachine state(SimMember member) {
+    return member.engine().orElseThrow().context().state();
+  }
+
+  private static long revision(SimMember member) {
+    return state(member).events().currentRevision();
+  }
+}
