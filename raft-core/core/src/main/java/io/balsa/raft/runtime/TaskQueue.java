@@ -2,12 +2,13 @@ package io.balsa.raft.runtime;
 
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedList;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +24,9 @@ final class TaskQueue implements RaftRuntime.Lane {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   // The following fields are guarded by the monitor of this object.
-  private final Queue<Runnable> tasks = new ArrayDeque<>(1);
+  @SuppressWarnings("JdkObsolete") // An ArrayDeque loses its elements if it has no memory to grow.
+  private final Queue<Runnable> tasks = new LinkedList<>();
+
   private final Map<ScheduledTask, Future<?>> timers = new HashMap<>();
   private int borrowed;
   private boolean isShutDown;
@@ -159,10 +162,24 @@ final class TaskQueue implements RaftRuntime.Lane {
       try {
         task.run();
       } finally {
-        synchronized (TaskQueue.this) {
-          if (timers.remove(this) != null && repeats) {
-            var unused = arm(this);
+        finishRun();
+      }
+    }
+
+    /** Retries while memory is exhausted, because a periodic task would otherwise end unnoticed. */
+    private void finishRun() {
+      while (true) {
+        try {
+          synchronized (TaskQueue.this) {
+            if (repeats && timers.containsKey(this)) {
+              var unused = arm(this);
+            } else {
+              timers.remove(this);
+            }
           }
+          return;
+        } catch (OutOfMemoryError e) {
+          LockSupport.parkNanos(TimerThread.RETRY_NANOS);
         }
       }
     }

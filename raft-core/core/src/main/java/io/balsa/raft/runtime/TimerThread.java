@@ -18,7 +18,8 @@ final class TimerThread {
    */
   private static final long PATIENCE_NANOS = Duration.ofMillis(3).toNanos();
 
-  private static final long RETRY_NANOS = Duration.ofMillis(10).toNanos();
+  /** The pause after an {@link OutOfMemoryError}. */
+  static final long RETRY_NANOS = Duration.ofMillis(10).toNanos();
 
   private final ScheduledThreadPoolExecutor thread =
       new ScheduledThreadPoolExecutor(

@@ -3,7 +3,6 @@ package io.balsa.raft.runtime;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ final class Workers {
   private static final long IDLE_NANOS_MAX = Duration.ofSeconds(3).toNanos();
 
   /** All threads, the oldest first. Guarded by the monitor of this object. */
-  private final List<Worker> workers = new ArrayList<>();
+  private final ArrayList<Worker> workers = new ArrayList<>();
 
   /** The queues for which no thread could be started. Guarded by the monitor of this object. */
   private final Queue<TaskQueue> unserved = new ArrayDeque<>();
@@ -58,6 +57,8 @@ final class Workers {
 
   private void start(TaskQueue queue) {
     try {
+      // A failure after the thread's start would give a lane two threads.
+      workers.ensureCapacity(workers.size() + 1);
       Worker worker = new Worker(queue);
       worker.start();
       workers.add(worker);
