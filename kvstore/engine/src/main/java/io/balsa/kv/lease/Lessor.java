@@ -196,6 +196,20 @@ public final class Lessor implements ApplyListener {
     lateRenewals.forEach(renewal -> renewal.complete(null));
   }
 
+  /** A member can be elected before it has restored a snapshot. The next tick loads the leases of the new state. */
+  @Override
+  public void onRestored() {
+    List<CompletableFuture<Void>> lateRenewals;
+    synchronized (lock) {
+      if (expiryQueue == null) {
+        return;
+      }
+      lateRenewals = expiryQueue.allLateRenewals();
+      expiryQueue = new LeaseExpiryQueue(expiryQueue.term, config, now());
+    }
+    lateRenewals.forEach(renewal -> renewal.complete(null));
+  }
+
   @Override
   public void onLeaseCheckpointed(long id, long remainingSeconds) {
     synchronized (lock) {

@@ -39,7 +39,10 @@ final class MemberRemovals {
     this.network = network;
   }
 
-  /** Completes shortly after this member has learned of its removal. The remaining voters then hold all data. */
+  /**
+   * Completes shortly after this member has learned of its removal. The remaining voters then hold all data. If the member
+   * stops earlier, it learns of the removal again after its next start, like one that was removed while it was down.
+   */
   CompletableFuture<Void> removed() {
     return removed;
   }

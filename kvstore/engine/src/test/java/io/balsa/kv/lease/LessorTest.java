@@ -16,6 +16,12 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.SnapshotMeta;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -358,6 +364,25 @@ class LessorTest {
     assertThat(log.commands.get(log.commands.size() - 1).hasLeaseCheckpoint()).isTrue();
     lead();
     assertThat(lessor.timeToLive(7).join()).hasValue(new TimeToLive(3601, 3600));
+  }
+
+  /** A member can be elected while it still applies old entries, and a snapshot waits behind them. */
+  @Test
+  void leaderForgetsTheLeasesThatASnapshotHasReplaced() throws IOException {
+    replica.holdBarriers(true);
+    lead();
+    grant(7, 10);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (KvStateMachine empty = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
+        var snapshot = empty.capture()) {
+      snapshot.writeTo(new DataOutputStream(bytes));
+    }
+    state.restore(
+        new SnapshotMeta(state.lastApplied(), SnapshotMeta.NONE.membership()),
+        new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+    replica.holdBarriers(false);
+    lessor.tick();
+    assertThat(lessor.renew(7, PERMITTED)).isCompletedWithValue(0L);
   }
 
   @Test
