@@ -7,7 +7,10 @@ import java.util.SplittableRandom;
 
 /** Injects random faults of the kinds that are enabled in the run, and heals each fault after a while. */
 final class FaultInjector<S extends StateMachine<?>> {
+  private static final int BURST_CALLS_MAX = 8;
+
   private final Simulation<S> simulation;
+  private final SimWorkload<S> subject;
   private final FaultPhase<S> phase;
   private final ProcessFaults<S> process;
   private final DiskLossBeforeLastStart<S> diskLossBeforeLastStart;
@@ -15,6 +18,7 @@ final class FaultInjector<S extends StateMachine<?>> {
 
   FaultInjector(Simulation<S> simulation, SimWorkload<S> subject, SplittableRandom random) {
     this.simulation = simulation;
+    this.subject = subject;
     this.phase = new FaultPhase<>(simulation, random);
     this.process = new ProcessFaults<>(simulation, phase);
     NetworkFaults<S> network = new NetworkFaults<>(simulation, phase);
@@ -121,7 +125,22 @@ final class FaultInjector<S extends StateMachine<?>> {
         1 + phase.random().nextLong(2 * simulation.swarm().faultEveryNanos),
         () -> {
           scheduleNext();
-          kinds.get(phase.random().nextInt(kinds.size())).run();
+          long roundTrips = 4 * (simulation.swarm().delayNanos + simulation.swarm().writeNanos);
+          if (phase.random().nextBoolean() && simulation.pauseLeftNanos() == 0) {
+            startBurst(roundTrips);
+          }
+          phase.later(
+              phase.random().nextLong(roundTrips), kinds.get(phase.random().nextInt(kinds.size())));
         });
+  }
+
+  /** Starts a few calls, so that the next fault hits them in flight. */
+  private void startBurst(long withinNanos) {
+    int callsMax = Math.min(BURST_CALLS_MAX, simulation.clientsMax());
+    for (int i = phase.random().nextInt(callsMax); i >= 0; i--) {
+      SimClient<S> client = new SimClient<>(simulation, subject, phase.random().split());
+      client.stop();
+      phase.later(phase.random().nextLong(withinNanos), client::callAnyNode);
+    }
   }
 }

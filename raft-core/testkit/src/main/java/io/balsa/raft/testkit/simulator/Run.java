@@ -87,6 +87,7 @@ final class Run<S extends StateMachine<?>> {
     simulation.network().setCalm(true);
     List<SimNode<S>> majority = healthy.heal();
     awaitProgress(majority);
+    clients.stream().skip(1).forEach(SimClient::stop);
     checkTermStability(majority);
     healAll();
     awaitConvergence();

@@ -43,14 +43,20 @@ final class SimClient<S extends StateMachine<?>> {
   private void scheduleNext() {
     current++;
     busy = false;
-    long delayNanos = 1 + random.nextLong(simulation.swarm().thinkNanos);
-    simulation.world().after(simulation.pauseLeftNanos() + delayNanos, this::act);
+    if (!stopped) {
+      long delayNanos = 1 + random.nextLong(simulation.swarm().thinkNanos);
+      simulation.world().after(simulation.pauseLeftNanos() + delayNanos, this::act);
+    }
   }
 
   private void act() {
-    if (stopped) {
-      return;
+    if (!stopped) {
+      callAnyNode();
     }
+  }
+
+  /** Starts a read or a write. */
+  void callAnyNode() {
     Optional<SimNode<S>> node = choose();
     if (node.isEmpty()) {
       scheduleNext();

@@ -96,7 +96,7 @@ final class SwarmConfig {
     SplittableRandom random = world.random("swarm");
     switches = world.switches();
     nodes = pick(random, 3, 3, 3, 3, 5, 5, 5, 5, 1, 2, 4, 7);
-    electionNanos = random.nextLong(200, 1000) * MILLI;
+    electionNanos = random.nextLong(300, 1000) * MILLI;
 
     appendEntriesMax = pick(random, 2, 3, 8, 64);
     appendBytesMax = pick(random, 1 << 20, 1 << 20, 150, 1_000);
@@ -116,7 +116,11 @@ final class SwarmConfig {
     segmentBytes = pick(random, 4, 4, 8, 16) << 10;
     clients = Math.min(random.nextInt(1, 9), scope.clientsMax());
     readShare = random.nextDouble() * 0.8;
-    thinkNanos = random.nextLong(1, 200) * MILLI;
+    // Steady load takes most of a run's time, so it is usually light. Bursts accompany the faults.
+    thinkNanos =
+        clients
+            * MILLI
+            * (random.nextInt(16) == 0 ? random.nextLong(5, 50) : random.nextLong(100, 600));
     churn = switches.isEnabled("churn", random.nextBoolean());
     int sparesIfChurn = random.nextInt(1, 4);
     spares = churn ? sparesIfChurn : 0;
@@ -152,7 +156,7 @@ final class SwarmConfig {
     long slowRate = 20L * chunkBytes * World.SECOND / electionNanos;
     return RaftConfig.builder()
         .electionTimeout(Duration.ofNanos(electionNanos))
-        .heartbeatInterval(Duration.ofNanos(electionNanos / random.nextInt(5, 11)))
+        .heartbeatInterval(Duration.ofNanos(electionNanos / pick(random, 5, 5, 5, 6, 10)))
         .proposalTimeout(Duration.ofNanos(electionNanos * pick(random, 2, 7, 20)))
         .readTimeout(Duration.ofNanos(electionNanos * pick(random, 2, 7, 20)))
         .commandBytesMax(1 << 16)
@@ -165,8 +169,8 @@ final class SwarmConfig {
         .entryCacheBytesMax(pick(random, 1 << 20, 2_000, 300, 1))
         .applyEntriesMax(pick(random, 1, 3, 1024, 1024))
         .unappliedEntriesMax(pick(random, 10, 50_000))
-        .snapshotEveryEntries(random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(5, 60))
-        .keepEntries(random.nextBoolean() ? 0 : random.nextLong(20))
+        .snapshotEveryEntries(random.nextInt(4) == 0 ? Long.MAX_VALUE : random.nextLong(3, 40))
+        .keepEntries(random.nextBoolean() ? 0 : random.nextLong(12))
         .snapshotChunkBytes(chunkBytes)
         .inflightChunksMax(pick(random, 1, 2, 4))
         .snapshotBytesPerSecond(random.nextInt(3) == 0 ? slowRate : Long.MAX_VALUE)
