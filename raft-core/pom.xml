@@ -18,8 +18,8 @@
   <modules>
     <module>bom</module>
     <module>core</module>
-    <module>testkit</module>
     <module>recipes</module>
+    <module>testkit</module>
     <module>spring-boot</module>
   </modules>
 </project>

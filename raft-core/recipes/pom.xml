@@ -58,23 +58,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- With -Dmaven.test.skip=true Maven neither builds nor downloads the dependencies of the tests. -->
-    <profile>
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.balsa</groupId>
-          <artifactId>balsa-raft-testkit</artifactId>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -23,6 +23,10 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-raft</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-recipes</artifactId>
+    </dependency>
     <!-- The contract tests are JUnit classes to extend, so both libraries are part of the kit and not only of its tests. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -1,5 +1,6 @@
 package io.balsa.raft;
 
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
@@ -264,6 +265,12 @@ public final class RaftNode<R> implements AutoCloseable {
   public CompletableFuture<Long> takeSnapshot() {
     return driver.takeSnapshot();
   }
+
+  /**
+   * Returns the node's source of time, randomness and threads; see {@link RaftHost.Builder#runtime}. Code that uses it also
+   * runs in the simulator. Its timers may end when the node has {@linkplain #stopped stopped}.
+   */
+  public RaftRuntime runtime() { return driver.runtime(); }
 
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {

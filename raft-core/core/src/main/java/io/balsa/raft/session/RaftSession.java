@@ -122,7 +122,11 @@ public final class RaftSession<R> {
    */
   public static <R> CompletableFuture<RaftSession<R>> open(
       RaftNode<SessionResult<R>> node, SessionLimits limits) {
-    return open(node::propose, limits, Timer.SYSTEM);
+    NodeTimer timer = new NodeTimer(node);
+CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timer);
+timer.onStopBefore(opening, opening::completeExceptionally);
+var unused = opening.thenAccept(session -> timer.onStopBefore(session.ended, session::endAll));
+return opening;
   }
 
   /**
@@ -227,7 +231,7 @@ public final class RaftSession<R> {
 
   /** Ends the session immediately, without notifying the cluster. Pending commands fail, but may still take effect. */
   public void abandon() {
-    change(effects -> endAll(new SessionException(SessionException.Reason.CLOSED, true), effects));
+    endAll(new SessionException(SessionException.Reason.CLOSED, true));
   }
 
   /** Returns a future that completes when the session is closed, and fails if it ends for any other reason. */
@@ -404,7 +408,9 @@ public final class RaftSession<R> {
     }
   }
 
-  private void endAll(Throwable cause, DeferredActions effects) {
+  private void endAll(Throwable cause) { change(effects -> endAll(cause, effects)); }
+
+private void endAll(Throwable cause, DeferredActions effects) {
     if (end == null) {
       end = cause;
     }

@@ -1,5 +1,6 @@
 package io.balsa.raft.recipes;
 
+import java.util.concurrent.Executor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -16,34 +17,18 @@ import org.slf4j.LoggerFactory;
  */
 final class ChangeListeners {
   private static final Logger log = LoggerFactory.getLogger(ChangeListeners.class);
-  private static final long IDLE_SECONDS = 10;
+  
 
-  private final ThreadPoolExecutor thread;
+  private final Executor thread;
   private final CompletableFuture<Void> caughtUp;
   private final List<Registration> registrations = new CopyOnWriteArrayList<>();
 
-  ChangeListeners(ThreadPoolExecutor thread, CompletableFuture<Void> caughtUp) {
+  ChangeListeners(Executor thread, CompletableFuture<Void> caughtUp) {
     this.caughtUp = caughtUp;
     this.thread = thread;
   }
 
-  /** Returns an executor for the listeners of all objects. Its thread ends when it is idle. */
-  static ThreadPoolExecutor newThread() {
-    ThreadPoolExecutor executor =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            task -> {
-              Thread created = new Thread(task, "balsa-object-listener");
-              created.setDaemon(true);
-              return created;
-            });
-    executor.allowCoreThreadTimeOut(true);
-    return executor;
-  }
+  
 
   void add(Runnable listener) {
     Registration registration = new Registration(listener);
@@ -69,7 +54,7 @@ final class ChangeListeners {
 
     void schedule() {
       if (isScheduled.compareAndSet(false, true)) {
-        var unused = caughtUp.thenRunAsync(this::run, thread); // fails if the objects are closed
+        var unused = caughtUp.thenRunAsync(this::run, thread); // has no effect if the objects are closed
       }
     }
 

@@ -1,5 +1,7 @@
 package io.balsa.raft.recipes;
 
+import java.time.Duration;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -40,11 +42,12 @@ final class Connection {
   /** The maximum number of commands that wait for a session. An open session has a limit of its own. */
   private static final int WAITING_CALLS_MAX = 10_000;
 
-  /** Runs each task after a pause. */
-  static final Executor RETRY = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+  
 
   private final RaftNode<SessionResult<Bytes>> node;
-  private final ObjectsMachine machine;
+  private final NodeClock clock;
+private final RaftRuntime.Lane listenerLane;
+private final ObjectsMachine machine;
   private final SessionLimits limits;
   private final Consumer<NodeStatus> listener = this::onStatus;
   private final AtomicInteger waitingCalls = new AtomicInteger();
@@ -58,7 +61,7 @@ final class Connection {
   private boolean isClosed;
 
   Connection(RaftNode<SessionResult<Bytes>> node, ObjectsMachine machine, SessionLimits limits) {
-    this.node = node;
+    this.node = node; this.clock = new NodeClock(node); this.listenerLane = node.runtime().lane("balsa-object-listener");
     this.machine = machine;
     this.limits = limits;
   }
@@ -74,7 +77,15 @@ final class Connection {
     return node;
   }
 
-  synchronized CompletableFuture<RaftSession<Bytes>> session() {
+  NodeClock clock() { return clock; }
+
+/** Returns the lane on which the listeners of all objects run. */
+RaftRuntime.Lane listenerLane() { return listenerLane; }
+
+/** Starts the time limit of a call. */
+TimeLimit limit(String call, Duration timeout) { return new TimeLimit(clock, call, timeout, clock.nanoTime() + timeout.toNanos()); }
+
+synchronized CompletableFuture<RaftSession<Bytes>> session() {
     return session;
   }
 
@@ -124,7 +135,7 @@ final class Connection {
                 return fail(failure, limit);
               }
               task.reset();
-              return CompletableFuture.runAsync(() -> {}, RETRY)
+              return CompletableFuture.runAsync(() -> {}, clock::retry)
                   .thenCompose(done -> propose(encoder, limit, task));
             });
   }
@@ -155,7 +166,7 @@ final class Connection {
         .exceptionallyCompose(
             failure ->
                 limit.allowsRetryAfter(failure) && !isClosed()
-                    ? CompletableFuture.runAsync(() -> {}, RETRY)
+                    ? CompletableFuture.runAsync(() -> {}, clock::retry)
                         .thenCompose(done -> query(mode, query, limit))
                     : fail(failure, limit));
   }
@@ -263,7 +274,7 @@ final class Connection {
             .whenComplete(
                 (outcome, failure) -> {
                   if (failure == null && maySucceedLater(outcome) && !isClosed()) {
-                    RETRY.execute(() -> proposeClosing(session));
+                    clock.retry(() -> proposeClosing(session));
                   } else {
                     closing.remove(session);
                   }

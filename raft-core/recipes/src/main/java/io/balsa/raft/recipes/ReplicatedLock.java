@@ -164,7 +164,7 @@ public final class ReplicatedLock {
                       releasing.remove(ticket.token());
                       releaseUnowned();
                     },
-                    Connection.RETRY);
+                    lock.connection().clock()::retry);
       }
     }
   }

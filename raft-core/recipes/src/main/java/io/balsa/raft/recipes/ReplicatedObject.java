@@ -304,7 +304,7 @@ public final class ReplicatedObject<T> {
     if (!owner.caughtUp().isDone()) {
       return false;
     }
-    TimeLimit limit = TimeLimit.startNow("the condition of " + state.name(), owner.timeout());
+    TimeLimit limit = connection().limit("the condition of " + state.name(), owner.timeout());
     Supplier<Boolean> query =
         () -> {
           try {
@@ -359,7 +359,7 @@ public final class ReplicatedObject<T> {
           "a command or a query has called %s, which each replica would repeat. Call the state directly instead"
               .formatted(describe(operation)));
     }
-    TimeLimit limit = TimeLimit.startNow(describe(operation), timeout);
+    TimeLimit limit = connection().limit(describe(operation), timeout);
     if (operation.isQuery()) {
       return owner
           .connection()

@@ -64,7 +64,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
       };
 
   private final Shapes shapes;
-  private final ThreadPoolExecutor listenerThread = ChangeListeners.newThread();
+  
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
 
   /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
@@ -104,7 +104,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
         new ReplicatedObject<>(
             this,
             new ObjectState<>(name, type, object, shapes),
-            new ChangeListeners(listenerThread, caughtUp));
+            new ChangeListeners(task -> connection().listenerLane().execute(task), caughtUp));
     objects.add(added);
     return added;
   }
@@ -203,7 +203,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     opened.open();
     var unused =
         opened
-            .query(ReadMode.LOCAL, () -> true, TimeLimit.startNow("the start", TimeLimit.NONE))
+            .query(ReadMode.LOCAL, () -> true, opened.limit("the start", TimeLimit.NONE))
             .whenComplete((result, failure) -> caughtUp.complete(null));
     node.beforeClose(this::close);
     return opened.session().thenApply(session -> null);
@@ -308,7 +308,6 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
         var unused = open.close();
         Thread.currentThread().interrupt();
       }
-    }
-    listenerThread.shutdown();
+    open.listenerLane().shutdown(); }
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.raft.recipes;
 
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.model.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -27,16 +28,16 @@ final class Shutdown {
   /** A longer wait is reported. */
   private static final Duration UNREPORTED_MAX = Duration.ofSeconds(1);
 
-  private static final long CHECK_MILLIS = 50;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
 
   private final Connection connection;
-  private final NodeId node;
-  private long leaderSeenAt = System.nanoTime();
+  private final NodeId node; private final RaftRuntime runtime;
+  private long leaderSeenAt;
   private boolean isAbandoned;
 
   Shutdown(Connection connection) {
     this.connection = connection;
-    this.node = connection.node().status().self();
+    this.node = connection.node().status().self(); this.runtime = connection.node().runtime(); this.leaderSeenAt = runtime.nanoTime();
   }
 
   void run(List<Worker<?>> workers) throws InterruptedException {
@@ -61,9 +62,9 @@ final class Shutdown {
   /** Waits for an event. Abandons the session if there is no leader, so that all calls of the tasks fail. */
   private boolean await(CompletableFuture<?> event, Duration max, String description)
       throws InterruptedException {
-    long start = System.nanoTime();
+    long start = runtime.nanoTime();
     boolean isReported = false;
-    while (!isDone(event)) {
+    while (!runtime.await(event, CHECK_INTERVAL)) {
       Duration waited = since(start);
       if (waited.compareTo(max) >= 0) {
         return false;
@@ -77,21 +78,9 @@ final class Shutdown {
     return true;
   }
 
-  private static boolean isDone(CompletableFuture<?> event) throws InterruptedException {
-    try {
-      event.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
-      return true;
-    } catch (TimeoutException e) {
-      return false;
-    } catch (ExecutionException e) {
-      log.debug("the session has already ended", e);
-      return true;
-    }
-  }
-
   private void abandonWithoutLeader() {
     if (connection.node().status().leader().isPresent()) {
-      leaderSeenAt = System.nanoTime();
+      leaderSeenAt = runtime.nanoTime();
     } else if (!isAbandoned && since(leaderSeenAt).compareTo(LEADERLESS_MAX) >= 0) {
       abandon("the group has no leader");
     }
@@ -107,7 +96,7 @@ final class Shutdown {
     connection.abandon();
   }
 
-  private static Duration since(long nanos) {
-    return Duration.ofNanos(System.nanoTime() - nanos);
+  private Duration since(long nanos) {
+    return Duration.ofNanos(runtime.nanoTime() - nanos);
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.raft.recipes;
 
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
@@ -13,25 +14,25 @@ import java.util.concurrent.TimeoutException;
  * The time limit of one call, which includes all retries. Immutable.
  *
  * @param call the object and the method, for messages
- * @param endNanos the value of {@link System#nanoTime} at which the call fails
+ * @param endNanos the value of {@link NodeClock#nanoTime} at which the call fails
  */
-record TimeLimit(String call, Duration timeout, long endNanos) {
+record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) {
   /** The limit of calls whose outcome the caller must know, or that must not be given up, such as the release of a lock. */
   static final Duration NONE = Duration.ofDays(36_500);
 
-  static TimeLimit startNow(String call, Duration timeout) {
-    return new TimeLimit(call, timeout, System.nanoTime() + timeout.toNanos());
-  }
+  
 
   private long remainingNanos() {
-    return endNanos - System.nanoTime();
+    return endNanos - clock.nanoTime();
   }
 
   /** Fails the given future itself at the end, so that its owner also knows that the call has ended. */
   <V> CompletableFuture<V> on(CompletableFuture<V> future) {
-    return future.isDone()
-        ? future
-        : future.orTimeout(Math.max(0, remainingNanos()), TimeUnit.NANOSECONDS);
+    if (!future.isDone() && !timeout.equals(NONE)) {
+RaftRuntime.Timer timer = clock.after(Math.max(0, remainingNanos()), () -> future.completeExceptionally(new TimeoutException()));
+var unused = future.whenComplete((result, failure) -> timer.cancel());
+}
+return future;
   }
 
   /** Returns whether a query can be repeated, for example because an election is in progress. */
