@@ -4,6 +4,7 @@ import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RejectReason;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -11,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds or removes a member. During an election, or if the group is busy with another change, such as the promotion of the
@@ -57,15 +59,20 @@ final class MemberRequest extends PendingProposal<Membership> {
     if (TEMPORARY.contains(reason) && group.runtime().nanoTime() < deadline) {
       CompletableFuture<Void> pause = new CompletableFuture<>();
       group.runtime().lane("balsa-member").schedule(PAUSE, () -> pause.complete(null));
-      // The timer may end with the node, which then fails the repeated request.
+      // The timer may end with the node.
       var unused =
-          CompletableFuture.anyOf(pause, group.stopped()).whenComplete((done, e) -> sendAgain());
+          CompletableFuture.anyOf(pause, group.stopped()).whenComplete((done, e) -> sendAgain(e));
     } else {
       super.onRejected(reason, leader);
     }
   }
 
-  private void sendAgain() {
+  private void sendAgain(@Nullable Throwable failure) {
+    if (group.stopped().isDone()) {
+      completeExceptionally(
+          failure != null ? failure : new NodeStoppedException("the node was closed"));
+      return;
+    }
     try {
       send();
     } catch (RuntimeException e) {

@@ -15,6 +15,7 @@ import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.protocol.CoreStatus;
+import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Deque;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -40,6 +42,7 @@ public final class GroupDriver<R> {
   private final GroupEventHandler<R> eventHandler;
   private final PublishedStatus publishedStatus;
   private final Completions completions;
+  private final AtomicBoolean isExpiryScheduled = new AtomicBoolean();
   private final CompletableFuture<Void> stopped;
 
   /** The tasks that must still run before the group stops, the latest first. */
@@ -134,8 +137,21 @@ public final class GroupDriver<R> {
       read.fail(new ReadFailedException(RejectReason.NOT_A_MEMBER));
     } else if (!read.isFinished()) {
       applier.runWhenApplied(GroupApplier.LOCAL, List.of(read));
+      scheduleExpiry();
     }
     return read.future();
+  }
+
+  /** The event loop expires reads and forgets finished ones. Local reads bypass it, and an idle group has no other events. */
+  private void scheduleExpiry() {
+    if (!isExpiryScheduled.get() && isExpiryScheduled.compareAndSet(false, true)) {
+      Runnable expire =
+          () -> {
+            isExpiryScheduled.set(false);
+            context.inbox().accept(new Input.TimePassed());
+          };
+      host().timers().schedule(Duration.ofNanos(host().config().heartbeatIntervalNanos()), expire);
+    }
   }
 
   /**

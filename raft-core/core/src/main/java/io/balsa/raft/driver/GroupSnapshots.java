@@ -50,6 +50,13 @@ final class GroupSnapshots {
     return store.open(group, meta);
   }
 
+  record Opened(SnapshotMeta meta, InputStream content) {}
+
+  /** Opens the latest snapshot if it covers the index. In two steps, a newer snapshot could delete it in between. */
+  synchronized Optional<Opened> openCovering(long index) {
+    return latest().filter(meta -> meta.index() >= index).map(meta -> new Opened(meta, open(meta)));
+  }
+
   synchronized SnapshotStore.Writer create(SnapshotMeta meta) {
     return store.create(group, meta);
   }

@@ -160,11 +160,14 @@ final class SnapshotSender {
     void selectSnapshot() throws IOException {
       startedAt = host.now();
       boolean isDurable = context.stateMachine() instanceof DurableStateMachine<?>;
-      Optional<SnapshotMeta> stored =
-          isDurable || send.toWitness() ? Optional.empty() : context.snapshots().latest();
-      if (stored.isPresent() && stored.get().index() >= send.atLeast()) {
-        start(stored.get());
-        pull(context.snapshots().open(meta));
+      Optional<GroupSnapshots.Opened> stored =
+          isDurable || send.toWitness()
+              ? Optional.empty()
+              : context.snapshots().openCovering(send.atLeast());
+      if (stored.isPresent()) {
+        resources.push(stored.get().content());
+        start(stored.get().meta());
+        pullChunk(new PushbackInputStream(stored.get().content()));
       } else {
         after(applier.capture(send.toWitness()).exceptionally(this::abort), this::sendCaptured);
       }
@@ -189,7 +192,8 @@ final class SnapshotSender {
       start(captured.meta());
       Optional<InputStream> content = captured.snapshot().open();
       if (content.isPresent()) {
-        pull(content.get());
+        resources.push(content.get());
+        pullChunk(new PushbackInputStream(content.get()));
       } else {
         ChunkStream.split(captured.snapshot(), chunkBytes, this::push);
       }
@@ -202,11 +206,6 @@ final class SnapshotSender {
       } else {
         host.runtime().join(offer(chunk, false));
       }
-    }
-
-    private void pull(InputStream content) throws IOException {
-      resources.push(content);
-      pullChunk(new PushbackInputStream(content));
     }
 
     private void pullChunk(PushbackInputStream content) throws IOException {

@@ -144,7 +144,8 @@ public record MembershipChange(
       EntryId id, Membership current, NodeId node, String endpoint) {
     SortedSet<NodeId> learners = new TreeSet<>(current.learners());
     SortedSet<NodeId> promotable = new TreeSet<>(current.promotable());
-    if (!current.contains(node)) {
+    // A voter that a joint configuration is removing must be added again.
+    if (!current.voters().contains(node) && !learners.contains(node)) {
       learners.add(node);
       promotable.add(node);
     }
