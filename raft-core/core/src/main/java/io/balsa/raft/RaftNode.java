@@ -1,6 +1,5 @@
 package io.balsa.raft;
 
-import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
@@ -13,6 +12,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
@@ -270,7 +270,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * Returns the node's source of time, randomness and threads; see {@link RaftHost.Builder#runtime}. Code that uses it also
    * runs in the simulator. Its timers may end when the node has {@linkplain #stopped stopped}.
    */
-  public RaftRuntime runtime() { return driver.runtime(); }
+  public RaftRuntime runtime() {
+    return driver.runtime();
+  }
 
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {

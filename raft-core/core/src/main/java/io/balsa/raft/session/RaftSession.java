@@ -123,10 +123,10 @@ public final class RaftSession<R> {
   public static <R> CompletableFuture<RaftSession<R>> open(
       RaftNode<SessionResult<R>> node, SessionLimits limits) {
     NodeTimer timer = new NodeTimer(node);
-CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timer);
-timer.onStopBefore(opening, opening::completeExceptionally);
-var unused = opening.thenAccept(session -> timer.onStopBefore(session.ended, session::endAll));
-return opening;
+    CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timer);
+    timer.onStopBefore(opening, opening::completeExceptionally);
+    var unused = opening.thenAccept(session -> timer.onStopBefore(session.ended, session::endAll));
+    return opening;
   }
 
   /**
@@ -408,9 +408,11 @@ return opening;
     }
   }
 
-  private void endAll(Throwable cause) { change(effects -> endAll(cause, effects)); }
+  private void endAll(Throwable cause) {
+    change(effects -> endAll(cause, effects));
+  }
 
-private void endAll(Throwable cause, DeferredActions effects) {
+  private void endAll(Throwable cause, DeferredActions effects) {
     if (end == null) {
       end = cause;
     }

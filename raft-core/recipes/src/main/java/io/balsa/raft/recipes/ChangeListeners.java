@@ -1,12 +1,9 @@
 package io.balsa.raft.recipes;
 
-import java.util.concurrent.Executor;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +14,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ChangeListeners {
   private static final Logger log = LoggerFactory.getLogger(ChangeListeners.class);
-  
 
   private final Executor thread;
   private final CompletableFuture<Void> caughtUp;
@@ -27,8 +23,6 @@ final class ChangeListeners {
     this.caughtUp = caughtUp;
     this.thread = thread;
   }
-
-  
 
   void add(Runnable listener) {
     Registration registration = new Registration(listener);
@@ -54,7 +48,8 @@ final class ChangeListeners {
 
     void schedule() {
       if (isScheduled.compareAndSet(false, true)) {
-        var unused = caughtUp.thenRunAsync(this::run, thread); // has no effect if the objects are closed
+        var unused =
+            caughtUp.thenRunAsync(this::run, thread); // has no effect if the objects are closed
       }
     }
 

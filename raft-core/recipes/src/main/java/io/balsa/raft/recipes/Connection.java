@@ -1,7 +1,5 @@
 package io.balsa.raft.recipes;
 
-import java.time.Duration;
-import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -15,6 +13,8 @@ import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
@@ -22,8 +22,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -42,12 +40,10 @@ final class Connection {
   /** The maximum number of commands that wait for a session. An open session has a limit of its own. */
   private static final int WAITING_CALLS_MAX = 10_000;
 
-  
-
   private final RaftNode<SessionResult<Bytes>> node;
   private final NodeClock clock;
-private final RaftRuntime.Lane listenerLane;
-private final ObjectsMachine machine;
+  private final RaftRuntime.Lane listenerLane;
+  private final ObjectsMachine machine;
   private final SessionLimits limits;
   private final Consumer<NodeStatus> listener = this::onStatus;
   private final AtomicInteger waitingCalls = new AtomicInteger();
@@ -61,7 +57,9 @@ private final ObjectsMachine machine;
   private boolean isClosed;
 
   Connection(RaftNode<SessionResult<Bytes>> node, ObjectsMachine machine, SessionLimits limits) {
-    this.node = node; this.clock = new NodeClock(node); this.listenerLane = node.runtime().lane("balsa-object-listener");
+    this.node = node;
+    this.clock = new NodeClock(node);
+    this.listenerLane = node.runtime().lane("balsa-object-listener");
     this.machine = machine;
     this.limits = limits;
   }
@@ -77,15 +75,21 @@ private final ObjectsMachine machine;
     return node;
   }
 
-  NodeClock clock() { return clock; }
+  NodeClock clock() {
+    return clock;
+  }
 
-/** Returns the lane on which the listeners of all objects run. */
-RaftRuntime.Lane listenerLane() { return listenerLane; }
+  /** Returns the lane on which the listeners of all objects run. */
+  RaftRuntime.Lane listenerLane() {
+    return listenerLane;
+  }
 
-/** Starts the time limit of a call. */
-TimeLimit limit(String call, Duration timeout) { return new TimeLimit(clock, call, timeout, clock.nanoTime() + timeout.toNanos()); }
+  /** Starts the time limit of a call. */
+  TimeLimit limit(String call, Duration timeout) {
+    return new TimeLimit(clock, call, timeout, clock.nanoTime() + timeout.toNanos());
+  }
 
-synchronized CompletableFuture<RaftSession<Bytes>> session() {
+  synchronized CompletableFuture<RaftSession<Bytes>> session() {
     return session;
   }
 

@@ -1,9 +1,10 @@
 package io.balsa.raft.recipes;
 
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
 /** The time and the timers of a node's objects. Thread-safe. */
 final class NodeClock {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
@@ -19,10 +20,14 @@ final class NodeClock {
     this.lane = node.runtime().lane("balsa-objects");
   }
 
-  long nanoTime() { return node.runtime().nanoTime(); }
+  long nanoTime() {
+    return node.runtime().nanoTime();
+  }
 
   /** Runs the task after the delay, unless the node stops first. */
-  RaftRuntime.Timer after(long nanos, Runnable task) { return lane.schedule(Duration.ofNanos(nanos), task); }
+  RaftRuntime.Timer after(long nanos, Runnable task) {
+    return lane.schedule(Duration.ofNanos(nanos), task);
+  }
 
   /** Runs the task with the next retries, or as soon as the node has stopped, because its timers may end with it. */
   synchronized void retry(Runnable task) {

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +63,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
       };
 
   private final Shapes shapes;
-  
+
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
 
   /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
@@ -308,6 +307,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
         var unused = open.close();
         Thread.currentThread().interrupt();
       }
-    open.listenerLane().shutdown(); }
+      open.listenerLane().shutdown();
+    }
   }
 }

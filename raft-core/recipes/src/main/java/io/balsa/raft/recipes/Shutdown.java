@@ -1,13 +1,10 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,13 +28,16 @@ final class Shutdown {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
 
   private final Connection connection;
-  private final NodeId node; private final RaftRuntime runtime;
+  private final NodeId node;
+  private final RaftRuntime runtime;
   private long leaderSeenAt;
   private boolean isAbandoned;
 
   Shutdown(Connection connection) {
     this.connection = connection;
-    this.node = connection.node().status().self(); this.runtime = connection.node().runtime(); this.leaderSeenAt = runtime.nanoTime();
+    this.node = connection.node().status().self();
+    this.runtime = connection.node().runtime();
+    this.leaderSeenAt = runtime.nanoTime();
   }
 
   void run(List<Worker<?>> workers) throws InterruptedException {

@@ -1,13 +1,12 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
@@ -20,8 +19,6 @@ record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) 
   /** The limit of calls whose outcome the caller must know, or that must not be given up, such as the release of a lock. */
   static final Duration NONE = Duration.ofDays(36_500);
 
-  
-
   private long remainingNanos() {
     return endNanos - clock.nanoTime();
   }
@@ -29,10 +26,13 @@ record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) 
   /** Fails the given future itself at the end, so that its owner also knows that the call has ended. */
   <V> CompletableFuture<V> on(CompletableFuture<V> future) {
     if (!future.isDone() && !timeout.equals(NONE)) {
-RaftRuntime.Timer timer = clock.after(Math.max(0, remainingNanos()), () -> future.completeExceptionally(new TimeoutException()));
-var unused = future.whenComplete((result, failure) -> timer.cancel());
-}
-return future;
+      RaftRuntime.Timer timer =
+          clock.after(
+              Math.max(0, remainingNanos()),
+              () -> future.completeExceptionally(new TimeoutException()));
+      var unused = future.whenComplete((result, failure) -> timer.cancel());
+    }
+    return future;
   }
 
   /** Returns whether a query can be repeated, for example because an election is in progress. */

@@ -14,8 +14,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.zip.CRC32;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Records the operations of all clients and checks their results. */
@@ -37,8 +35,8 @@ final class ClientHistory {
 
   private record Seen(long number, Object value) {}
 
-  /** A run can capture thousands of large states, so only their checksums are kept. */
-  private record Captured(NodeId node, long checksum) {}
+  /** A run can capture thousands of large states, so only their digests are kept. */
+  private record Captured(NodeId node, String kind, Object digest) {}
 
   /** The highest index that any client has observed so far. */
   private long floor;
@@ -128,30 +126,23 @@ final class ClientHistory {
     floor = Math.max(floor, appliedIndex);
   }
 
-  void captured(NodeId node, long appliedIndex, byte[] state) {
+  void captured(NodeId node, String kind, long appliedIndex, Object digest) {
     captures
         .computeIfAbsent(appliedIndex, index -> new ArrayList<>())
-        .add(new Captured(node, checksum(state)));
-  }
-
-  /** Returns a checksum of 64 bits. */
-  static long checksum(byte[] state) {
-    CRC32 high = new CRC32();
-    high.update(state);
-    CRC32C low = new CRC32C();
-    low.update(state);
-    return high.getValue() << Integer.SIZE | low.getValue();
+        .add(new Captured(node, kind, digest));
   }
 
   /**
    * Replays the committed log on a single state machine, and compares its results and states with all client results
    * and all captured states.
    */
-  <S extends StateMachine<?>> void judge(SimWorkload<S> subject, List<Entry> log) {
-    S reference = subject.create();
+  <S extends StateMachine<?>> void judge(Machines<S> machines, List<Entry> log) {
+    SimWorkload<S> subject = machines.workload();
+    S reference = machines.create();
     Map<Bytes, Long> indexes = new HashMap<>();
     judgeReads(subject, reference, 0);
-    RefusalCheck<S> refusals = new RefusalCheck<>(subject, log);
+    judgeCaptures(subject, reference, 0);
+    RefusalCheck<S> refusals = new RefusalCheck<>(machines, log);
     for (Entry entry : log) {
       if (entry.kind() == Entry.Kind.COMMAND) {
         checkOrigin(entry, indexes.putIfAbsent(entry.payload(), entry.index()));
@@ -162,7 +153,7 @@ final class ClientHistory {
       }
       judgeWrite(entry, result, reference);
       judgeReads(subject, reference, entry.index());
-      judgeCaptures(reference, entry.index());
+      judgeCaptures(subject, reference, entry.index());
     }
     check(
         acknowledged.isEmpty() || acknowledged.lastKey() <= log.size(),
@@ -232,17 +223,19 @@ final class ClientHistory {
     }
   }
 
-  private void judgeCaptures(StateMachine<?> reference, long index) {
+  private <S extends StateMachine<?>> void judgeCaptures(
+      SimWorkload<S> subject, S reference, long index) {
     List<Captured> all = captures.get(index);
     if (all == null) {
       return;
     }
-    long checksum = checksum(States.capture(reference));
+    Object digest = subject.digest(reference);
     for (Captured captured : all) {
       check(
-          captured.checksum() == checksum,
+          captured.digest().equals(digest),
           "StateMatchesReplay",
-          "the snapshot of %s at index %d differs from the state of a replica with the same commands",
+          "the %s of %s at index %d differs from the state of a replica with the same commands",
+          captured.kind(),
           captured.node(),
           index);
     }

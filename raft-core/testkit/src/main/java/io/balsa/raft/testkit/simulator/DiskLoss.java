@@ -33,7 +33,10 @@ final class DiskLoss<S extends StateMachine<?>> {
   boolean lose(SimNode<S> node) {
 
     boolean mayHaveOnlyCopy = simulation.swarm().witnesses > 0 && !node.isWitness();
-    if (!node.isDown() || mayHaveOnlyCopy || !isExpendable(node.id())) {
+    if (!node.isDown()
+        || mayHaveOnlyCopy
+        || simulation.application().hasGroups()
+        || !isExpendable(node.id())) {
       return false;
     }
     simulation.trace().note(node.id().value(), "loses its disk");

@@ -23,28 +23,31 @@ final class FailureReport {
           "io.balsa.raft.spi.",
           "io.balsa.raft.testkit.simulator.Observed",
           "io.balsa.raft.testkit.simulator.EntryResult",
+          "io.balsa.raft.testkit.simulator.Machines",
+          "io.balsa.raft.testkit.simulator.ObservedMachine",
+          "io.balsa.raft.testkit.simulator.StateStorage",
           "io.balsa.raft.testkit.simulator.SessionCheck",
           "io.balsa.raft.testkit.simulator.SessionClient",
           "io.balsa.raft.testkit.simulator.SimClient",
           "io.balsa.raft.testkit.simulator.SimNode",
           "io.balsa.raft.testkit.simulator.Simulat");
 
-  private final SimWorkload<?> workload;
+  private final Machines<?> machines;
   private final List<Entry> log;
   private final StringBuilder text = new StringBuilder();
 
   /** @param log the committed entries, from index 1 on */
-  private FailureReport(SimWorkload<?> workload, List<Entry> log) {
-    this.workload = workload;
+  private FailureReport(Machines<?> machines, List<Entry> log) {
+    this.machines = machines;
     this.log = log;
   }
 
   /** Returns a summary in the first line, followed by indented details. */
-  static String of(Throwable failure, SimWorkload<?> workload, List<Entry> log) {
+  static String of(Throwable failure, Machines<?> machines, List<Entry> log) {
     if (failure instanceof PropertyViolation) {
       return String.valueOf(failure.getMessage());
     }
-    FailureReport report = new FailureReport(workload, log);
+    FailureReport report = new FailureReport(machines, log);
     if (failure instanceof ApplicationFailure application) {
       report.add(application);
     } else {
@@ -62,7 +65,13 @@ final class FailureReport {
   private void add(ApplicationFailure application) {
     Throwable failure = withoutWrapper(application.failure());
     text.append(application.getMessage()).append(": ").append(summary(failure));
-    RecentCommands commands = new RecentCommands(workload);
+    RecentCommands commands;
+    try {
+      commands = new RecentCommands(machines);
+    } catch (RuntimeException | AssertionError e) {
+      addException(failure); // not even an empty state machine works
+      return;
+    }
     long failedAt = application.position().map(at -> at.entry().index()).orElse(log.size() + 1L);
     log.subList(0, Math.toIntExact(failedAt - 1)).forEach(commands::add);
     application.position().ifPresent(at -> addPosition(at, commands));

@@ -28,10 +28,10 @@ final class RecentCommands {
   /** The descriptions. Most of them are never needed. */
   private final Deque<Supplier<String>> lines = new ArrayDeque<>();
 
-  RecentCommands(SimWorkload<?> workload) {
-    this.replica = workload.create();
+  RecentCommands(Machines<?> machines) {
+    this.replica = machines.create();
     this.sessions =
-        workload instanceof SimSessionWorkload
+        machines.workload() instanceof SimSessionWorkload
             ? Optional.of(new SessionHistory())
             : Optional.empty();
   }

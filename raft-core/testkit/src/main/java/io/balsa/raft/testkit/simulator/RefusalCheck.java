@@ -4,7 +4,6 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * starts only when a command is refused, so workloads without refusals run at full speed.
  */
 final class RefusalCheck<S extends StateMachine<?>> {
-  private final SimWorkload<S> subject;
+  private final Machines<S> machines;
   private final List<Entry> log;
   private final Set<EntryId> refused = new HashSet<>();
 
@@ -25,8 +24,8 @@ final class RefusalCheck<S extends StateMachine<?>> {
   /** The number of entries that {@code other} has applied. */
   private int replayed;
 
-  RefusalCheck(SimWorkload<S> subject, List<Entry> log) {
-    this.subject = subject;
+  RefusalCheck(Machines<S> machines, List<Entry> log) {
+    this.machines = machines;
     this.log = log;
   }
 
@@ -35,7 +34,7 @@ final class RefusalCheck<S extends StateMachine<?>> {
    */
   void onRefused(Entry entry, S reference) {
     refused.add(entry.id());
-    S replay = other == null ? subject.create() : other;
+    S replay = other == null ? machines.create() : other;
     other = replay;
     Entry last;
     do {
@@ -43,7 +42,7 @@ final class RefusalCheck<S extends StateMachine<?>> {
       var unused =
           EntryResult.apply(replay, refused.contains(last.id()) ? Entry.noop(last.id()) : last);
     } while (!last.id().equals(entry.id()));
-    if (!Arrays.equals(States.capture(replay), States.capture(reference))) {
+    if (!machines.digest(replay).equals(machines.digest(reference))) {
       List<String> texts = StateText.of(List.of(reference, replay));
       throw new PropertyViolation(
           "RefusalHasNoEffect",

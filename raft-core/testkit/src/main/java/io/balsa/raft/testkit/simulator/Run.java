@@ -10,7 +10,6 @@ import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,6 +75,7 @@ final class Run<S extends StateMachine<?>> {
   void run() {
     faults.startNodes();
     clients.forEach(SimClient::start);
+    simulation.application().start();
     sessions.ifPresent(SessionClients::start);
     simulation.world().sleep(WARM_UP_NANOS);
     simulation.network().setCalm(false);
@@ -84,6 +84,7 @@ final class Run<S extends StateMachine<?>> {
     simulation.world().sleep(options.scope().faults().toNanos());
     faults.end();
     operator.end();
+    simulation.application().pause();
     simulation.network().setCalm(true);
     List<SimNode<S>> majority = healthy.heal();
     awaitProgress(majority);
@@ -92,6 +93,7 @@ final class Run<S extends StateMachine<?>> {
     healAll();
     awaitConvergence();
     makeAllVoters();
+    finishApplication();
     if (simulation.swarm().priorities) {
       awaitPreferredLeader();
     }
@@ -101,6 +103,20 @@ final class Run<S extends StateMachine<?>> {
       awaitConvergence();
     }
     checkHistory();
+  }
+
+  private void finishApplication() {
+    if (simulation.application().hasGroups()) {
+      simulation.world().sleep(simulation.network().emptyAt() - simulation.world().now());
+    }
+    simulation
+        .application()
+        .finish(
+            () -> {
+              simulation.nodes().forEach(node -> node.crash("with all others"));
+              simulation.nodes().forEach(SimNode::restart);
+            });
+    awaitConvergence();
   }
 
   private long electionNanos() {
@@ -336,21 +352,24 @@ final class Run<S extends StateMachine<?>> {
   }
 
   private void checkHistory() {
-    byte[] state = States.capture(simulation.nodes().get(0).stateMachine());
+    Object state = options.subject().digest(simulation.nodes().get(0).stateMachine());
     for (SimNode<S> node : simulation.nodes()) {
       if (node.isWitness()) {
         continue;
       }
-      byte[] other = States.capture(node.stateMachine());
-      if (!Arrays.equals(state, other)) {
+      Object other = options.subject().digest(node.stateMachine());
+      if (!state.equals(other)) {
         throw new PropertyViolation(
             "Convergence", node.id() + " and n1 applied the same log, but have different states");
       }
       simulation
           .history()
-          .captured(node.id(), simulation.invariants().committed().lastIndex(), other);
+          .captured(
+              node.id(), "final state", simulation.invariants().committed().lastIndex(), other);
     }
-    simulation.history().judge(options.subject(), simulation.invariants().committed().entries());
+    simulation
+        .history()
+        .judge(simulation.machines(), simulation.invariants().committed().entries());
     sessions.ifPresent(SessionClients::check);
   }
 }

@@ -15,7 +15,8 @@ final class SessionCheck<S extends StateMachine<SessionResult<R>>, R> {
   }
 
   void run() {
-    S replica = workload.create();
+    @SuppressWarnings("unchecked") // the simulation has the same workload
+    S replica = (S) simulation.machines().create();
     SessionHistory sessions = new SessionHistory();
     for (Entry entry : simulation.invariants().committed().entries()) {
       var unused = EntryResult.apply(replica, entry);

@@ -19,6 +19,7 @@ import io.balsa.raft.protocol.ProtocolPrinter;
 import io.balsa.raft.protocol.RaftCore;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.application.HostApplication;
 import io.balsa.raft.testkit.disk.FaultyDisk;
 import io.balsa.raft.testkit.invariant.LogImage;
 import io.balsa.raft.testkit.invariant.NodeView;
@@ -45,7 +46,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   }
 
   private final Simulation<S> simulation;
-  private final SimWorkload<S> subject;
+  private final NodeState<S> states;
   private final NodeId id;
   private final SplittableRandom random;
   private final SimDisk disk;
@@ -66,12 +67,12 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   private @Nullable RaftHost host;
   private @Nullable RaftWitness witness;
   private @Nullable RaftNode<Object> raftNode;
-  private @Nullable ObservedMachine<S> machine;
+  private @Nullable HostApplication application;
 
   /** Creates a node that is down. */
-  SimNode(Simulation<S> simulation, SimWorkload<S> subject, NodeId id) {
+  SimNode(Simulation<S> simulation, NodeId id) {
     this.simulation = simulation;
-    this.subject = subject;
+    this.states = new NodeState<>(simulation);
     this.id = id;
     this.random = simulation.world().random("node " + id);
     this.disk = new SimDisk(simulation.world(), id.value());
@@ -127,7 +128,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   /** A witness has no state, so it needs no snapshot. */
   @Override
   public long snapshotIndex() {
-    return isWitness() ? Long.MAX_VALUE : snapshotIndex;
+    return isWitness() ? Long.MAX_VALUE : Math.max(snapshotIndex, states.flushedIndex());
   }
 
   void setSnapshotIndex(long index) {
@@ -162,6 +163,10 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   /** Returns whether the disk contains no log entries and only the initial hard state. */
   boolean hasBlankDisk() {
     return durableLog().hardState().equals(HardState.INITIAL) && durableLog().lastIndex() == 0;
+  }
+
+  NodeState<S> states() {
+    return states;
   }
 
   SimDisk disk() {
@@ -199,15 +204,17 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
   }
 
   S stateMachine() {
-    return Objects.requireNonNull(machine).state();
+    return states.current();
+  }
+
+  private HostApplication application() {
+    return Objects.requireNonNull(application);
   }
 
   /** Returns the last index that the state machine has applied. */
   long appliedIndex() {
-    if (machine != null) {
-      return machine.appliedIndex();
-    }
-    return witness == null ? 0 : witness.status().appliedIndex();
+
+    return witness == null ? states.appliedIndex() : witness.status().appliedIndex();
   }
 
   // Starts and stops.
@@ -248,24 +255,39 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
       open(life);
       life.process().checkAlive();
       state = State.RUNNING;
+      startApplication(life);
     } catch (RaftException e) {
-      onFailure(life, e);
+      onFailure(life, e, true);
     }
   }
 
   private void open(Incarnation life) {
     if (isWitness()) {
       witness = host().openWitness(GroupId.DEFAULT, simulation.initial());
-      witness.onFailure(e -> onFailure(life, e));
+      witness.onFailure(e -> onFailure(life, e, false));
     } else {
-      machine = new ObservedMachine<>(life, subject.create());
-      raftNode = host().openGroup(GroupId.DEFAULT, machine, simulation.initial());
-      raftNode.onFailure(e -> onFailure(life, e));
+
+      raftNode = host().openGroup(GroupId.DEFAULT, states.open(life), simulation.initial());
+      raftNode.onFailure(e -> onFailure(life, e, false));
+    }
+  }
+
+  private void startApplication(Incarnation life) {
+    application =
+        simulation
+            .application()
+            .onStarted(
+                life.process(),
+                host(),
+                witness != null ? witness::status : raftNode()::status,
+                e -> onFailure(life, e, true));
+    if (simulation.probesNodes() && !isWitness()) {
+      application.probe(raftNode(), states);
     }
   }
 
   /** Ends the process like an application. Only an injected error may stop a node; a full disk may prevent its start. */
-  private void onFailure(Incarnation life, RaftException failure) {
+  private void onFailure(Incarnation life, RaftException failure, boolean isOpening) {
     life.process().checkAlive();
     Throwable cause = failure;
     while (cause.getCause() != null) {
@@ -274,7 +296,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     boolean isDiskError =
         cause instanceof IOException
             && FaultyDisk.Fault.BROKEN.message().equals(cause.getMessage());
-    if (isDiskError || (state == State.STARTING && StorageException.isShortage(failure))) {
+    if (isDiskError || (isOpening && StorageException.isShortage(failure))) {
       simulation.reached(Coverage.STOPPED_BY_DISK_ERROR);
     } else if (!(cause instanceof CrashInjector.InjectedFailure)) {
       simulation.trace().note(id.value(), "fails: " + failure.getMessage());
@@ -289,7 +311,9 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
 
   /** Closes the host of a running node, ends the process, and restarts it later. */
   void stop() {
-    if (state == State.RUNNING) {
+    if (state == State.RUNNING && !application().prepareClose()) {
+      exit("while it opens or closes a group");
+    } else if (state == State.RUNNING) {
       state = State.STOPPING;
       SimProcess stopping = process();
       stopping.spawn(
@@ -297,6 +321,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
             host().close();
             stopping.checkAlive();
             requests().checkAllCompleted();
+            application().checkClosed();
             simulation.reached(Coverage.GRACEFUL_STOP);
             exit("after it has closed its host");
           });
@@ -318,6 +343,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     simulation.reached(log.isWriting() ? Coverage.CRASH_WHILE_WRITING : Coverage.CRASH);
     state = State.DOWN;
     process().crash();
+    states.onCrash(losesPower);
     if (losesPower) {
       disk.losePower();
       if (!log.isCertain()) {
@@ -333,6 +359,7 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     hasLostDisk = true;
     simulation.invariants().onWiped(this);
     disk.wipe();
+    states.wipe();
     log.onWiped();
     snapshotIndex = 0;
   }

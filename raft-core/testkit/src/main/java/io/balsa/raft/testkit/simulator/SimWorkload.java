@@ -6,12 +6,13 @@ import java.util.SplittableRandom;
 
 /**
  * The state machine that the simulator replicates, and its workload. Implement this interface to test your own state machine with
- * crashes, torn writes, snapshots and partitions. If its clients use sessions, see {@link SimSessionWorkload}.
+ * crashes, torn writes, snapshots and partitions. If its clients use sessions, see {@link SimSessionWorkload}. If it
+ * stores its state on disk, see {@link SimDurableWorkload}.
  *
  * <p>The state machine itself is the reference: each replica must return the same results as a single instance that applies the
  * committed log from beginning to end.
  *
- * @param <S> the state machine. It must be deterministic, and equal states must produce identical snapshots
+ * @param <S> the state machine. It must be deterministic. If it is {@link AutoCloseable}, the simulator closes it
  */
 public interface SimWorkload<S extends StateMachine<?>> {
   /** Returns a new, empty state machine. The simulator calls this method at each start of a node. */
@@ -40,4 +41,13 @@ public interface SimWorkload<S extends StateMachine<?>> {
    * @param number a unique number
    */
   Object observe(S stateMachine, long number);
+
+  /**
+   * Returns a value that is equal for equal states, such as a hash of all rows or the results of queries. It must not change
+   * afterwards. By default, returns a checksum of a snapshot. Override this method if equal states can have different
+   * snapshots, as with the checkpoints of a database.
+   */
+  default Object digest(S stateMachine) {
+    return States.checksum(States.capture(stateMachine));
+  }
 }

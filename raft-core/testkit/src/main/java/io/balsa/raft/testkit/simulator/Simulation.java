@@ -5,6 +5,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.application.Application;
 import io.balsa.raft.testkit.invariant.ClusterView;
 import io.balsa.raft.testkit.invariant.Invariants;
 import io.balsa.raft.testkit.world.EventTrace;
@@ -26,11 +27,14 @@ import java.util.stream.IntStream;
 final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final SimOptions<S> options;
   private final World world;
+  private final Machines<S> machines;
+  private final Application application;
+  private final boolean probesNodes;
   private final SwarmConfig swarm;
   private final Membership initial;
   private final SimNetwork network;
   private final Invariants invariants;
-  private final Optional<StateComparison> stateComparison;
+  private final Optional<StateComparison<S>> stateComparison;
   private final SentMessages sent;
   private final WireRoundTrip wire;
   private final MembershipChangeCounter changes = new MembershipChangeCounter(this);
@@ -48,16 +52,17 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   /** The time at which the pause of the clients ends. */
   private long pausedUntil;
 
-  Simulation(World world, SimOptions<S> options) {
+  Simulation(World world, SimOptions<S> options, Machines<S> machines) {
     this.world = world;
     this.options = options;
+    this.machines = machines;
     this.features = world.random("features");
     this.swarm = new SwarmConfig(world, options.scope(), options.subject() == RegisterMap.SUBJECT);
     this.network = new SimNetwork(world, swarm.network);
     this.invariants = new Invariants(this);
     this.stateComparison =
         options.comparesStates()
-            ? Optional.of(new StateComparison(options.subject()::create, invariants.committed()))
+            ? Optional.of(new StateComparison<>(machines, invariants.committed()))
             : Optional.empty();
     this.sent = new SentMessages(this);
     this.wire = new WireRoundTrip(this, options.wires());
@@ -74,7 +79,36 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
         Membership.ofVoters(voters)
             .withWitnesses(voters.subList(swarm.nodes - swarm.witnesses, swarm.nodes))
             .withPriorities(priorities);
-    ids.forEach(id -> nodes.add(new SimNode<>(this, options.subject(), id)));
+    ids.forEach(id -> nodes.add(new SimNode<>(this, id)));
+    this.application = new Application(world, swarm.raft, ids);
+    boolean keepsDisks = !swarm.has(FaultKind.LOST_DISKS);
+    if (enablesBuiltIn("groups", keepsDisks ? 0.3 : 0)) {
+      application.addLedgers();
+    }
+    if (enablesBuiltIn("locks", keepsDisks ? 0.15 : 0)) {
+      application.addLock();
+    }
+    this.probesNodes = enablesBuiltIn("probes", 0.5);
+  }
+
+  /** Like {@link World#isEnabled}, for features that test only the library, and are off with the workloads of users. */
+  boolean enablesBuiltIn(String name, double share) {
+    boolean isBuiltIn =
+        options.subject() == RegisterMap.SUBJECT || options.subject() == SessionWorkload.SUBJECT;
+    return world.isEnabled(name, isBuiltIn ? share : 0);
+  }
+
+  Machines<S> machines() {
+    return machines;
+  }
+
+  Application application() {
+    return application;
+  }
+
+  /** Returns whether the application also calls the nodes of the default group. */
+  boolean probesNodes() {
+    return probesNodes;
   }
 
   World world() {
@@ -97,7 +131,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     return invariants;
   }
 
-  Optional<StateComparison> stateComparison() {
+  Optional<StateComparison<S>> stateComparison() {
     return stateComparison;
   }
 

@@ -24,15 +24,22 @@ public final class Simulator {
   /** @throws SimulationFailure if a property is violated, or if the state machine or the workload throws an exception */
   public static <S extends StateMachine<?>> SimReport run(long seed, SimOptions<S> options) {
 
+    try (Machines<S> machines = new Machines<>(options.subject())) {
+      return run(seed, options, machines);
+    }
+  }
+
+  private static <S extends StateMachine<?>> SimReport run(
+      long seed, SimOptions<S> options, Machines<S> machines) {
     Optional<Simulation<S>> simulation = Optional.empty();
     try (World world = new World(seed, options.supportedScope().without())) {
       if (options.textHash()) {
         world.trace().hashText();
       }
-      simulation = Optional.of(new Simulation<>(world, options));
+      simulation = Optional.of(new Simulation<>(world, options, machines));
       new Run<>(simulation.get(), options).run();
     } catch (RuntimeException | AssertionError e) {
-      throw SimulationFailure.of(describe(seed, options, e, simulation), e);
+      throw SimulationFailure.of(describe(seed, options, machines, e, simulation), e);
     }
     Simulation<S> done = simulation.get();
     return new SimReport(
@@ -47,13 +54,17 @@ public final class Simulator {
 
   /** @param simulation the failed run, or empty if the failure has prevented its start */
   private static <S extends StateMachine<?>> SeedRunner.Finding describe(
-      long seed, SimOptions<S> options, Throwable failure, Optional<Simulation<S>> simulation) {
+      long seed,
+      SimOptions<S> options,
+      Machines<S> machines,
+      Throwable failure,
+      Optional<Simulation<S>> simulation) {
     List<Entry> log = simulation.map(s -> s.invariants().committed().entries()).orElse(List.of());
     return new SeedRunner.Finding(
         seed,
         options.scope(),
         SimulationFailure.property(failure),
-        "seed " + seed + ": " + FailureReport.of(failure, options.subject(), log),
+        "seed " + seed + ": " + FailureReport.of(failure, machines, log),
         simulation.map(s -> s.trace().render() + s.describe()).orElse(""),
         simulation.map(s -> s.swarm().enabledFaults()).orElseGet(TreeSet::new),
         Math.max(

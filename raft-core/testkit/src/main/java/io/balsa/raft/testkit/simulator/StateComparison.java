@@ -8,18 +8,16 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.CommittedLog;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 
 /**
  * Finds the first difference between the state of a node and that of another replica with the same commands. The other
  * replica is a state machine that applies the committed log without any fault. Captures the state of each node after each
  * entry, which is slow, so only {@link SimulatorSeeds#explain} uses this class.
  */
-final class StateComparison {
+final class StateComparison<S extends StateMachine<?>> {
   /** The name of the property that the first difference violates. */
   static final String PROPERTY = "EqualStates";
 
@@ -36,44 +34,42 @@ final class StateComparison {
   private static final String COPY_MISTAKE =
       "save or capture doesn't copy all collections and mutable objects of the state. The snapshot"
           + " is written later, so it contains the changes of further commands";
+  private static final String RECOVERY_MISTAKE =
+      "apply or restore doesn't store the whole state and the id of the entry in one atomic write";
   private static final String RESET_MISTAKE =
       "load or restore doesn't set or clear all fields, so a part of the previous state remains";
 
   /** A state machine that isn't deterministic can reach the same wrong state several times in a row. */
   private static final int REPLAYS_MAX = 10;
 
-  private final Supplier<? extends StateMachine<?>> stateMachines;
+  private final Machines<S> machines;
   private final CommittedLog log;
 
-  /** The other replica, and the checksums of its states from index 0 on. */
-  private final StateMachine<?> other;
+  /** The other replica, and the digests of its states from index 0 on. */
+  private final S other;
 
-  private final List<Long> checksums = new ArrayList<>();
+  private final List<Object> digests = new ArrayList<>();
 
   /** The last snapshot that each running node has restored. */
   private final Map<NodeId, SnapshotMeta> restored = new TreeMap<>();
 
-  StateComparison(Supplier<? extends StateMachine<?>> stateMachines, CommittedLog log) {
-    this.stateMachines = stateMachines;
+  StateComparison(Machines<S> machines, CommittedLog log) {
+    this.machines = machines;
     this.log = log;
-    this.other = stateMachines.get();
-    checksums.add(checksum(other));
+    this.other = machines.create();
+    digests.add(machines.digest(other));
   }
 
-  private static long checksum(StateMachine<?> stateMachine) {
-    return ClientHistory.checksum(States.capture(stateMachine));
+  private boolean isEqual(S state, long index) {
+    return machines.digest(state).equals(digestAt(index));
   }
 
-  private boolean isEqual(StateMachine<?> state, long index) {
-    return checksum(state) == checksumAt(index);
-  }
-
-  private long checksumAt(long index) {
-    while (checksums.size() <= index) {
-      var unused = EntryResult.apply(other, log.entry(checksums.size()));
-      checksums.add(checksum(other));
+  private Object digestAt(long index) {
+    while (digests.size() <= index) {
+      var unused = EntryResult.apply(other, log.entry(digests.size()));
+      digests.add(machines.digest(other));
     }
-    return checksums.get(Math.toIntExact(index));
+    return digests.get(Math.toIntExact(index));
   }
 
   /** Called when a node starts with an empty state machine. */
@@ -81,12 +77,26 @@ final class StateComparison {
     restored.remove(node);
   }
 
+  /** Called after a durable state machine has recovered its state. */
+  void onRecovered(NodeId node, EntryId lastApplied, S state) {
+    if (!isEqual(state, lastApplied.index())) {
+      throw violation(
+          "after a crash, lastApplied of "
+              + node
+              + " returns "
+              + lastApplied
+              + ", but the state is a different one",
+          RECOVERY_MISTAKE,
+          describe(node, state, lastApplied.index()));
+    }
+  }
+
   /** Called after a node has applied an entry. */
-  void onApplied(NodeId node, Entry entry, StateMachine<?> state) {
+  void onApplied(NodeId node, Entry entry, S state) {
     if (isEqual(state, entry.index())) {
       return;
     }
-    StateMachine<?> before = replay(entry.index() - 1);
+    S before = replay(entry.index() - 1);
     List<String> texts = describe(state, entry.index(), List.of(before));
     String summary =
         node + " and another replica have different states, for the first time after " + entry.id();
@@ -110,7 +120,7 @@ final class StateComparison {
   }
 
   /** Called before a node applies further entries. */
-  void onResumed(NodeId node, EntryId applied, StateMachine<?> state) {
+  void onResumed(NodeId node, EntryId applied, S state) {
     if (!isEqual(state, applied.index())) {
       throw violation(
           "the state of " + node + " has changed after " + applied + " without a command",
@@ -121,10 +131,10 @@ final class StateComparison {
 
   /** Called after a node has written a snapshot of a state that was correct when it was captured. */
   void onWritten(NodeId node, SnapshotMeta snapshot, byte[] written) {
-    if (ClientHistory.checksum(written) == checksumAt(snapshot.index())) {
+    if (States.checksum(written).equals(digestAt(snapshot.index()))) {
       return;
     }
-    StateMachine<?> content = stateMachines.get();
+    S content = machines.create();
     States.restore(content, snapshot, written);
     List<String> texts = describe(content, snapshot.index(), List.of());
     throw violation(
@@ -134,7 +144,7 @@ final class StateComparison {
   }
 
   /** Called after a node has restored a snapshot. */
-  void onRestored(NodeId node, SnapshotMeta snapshot, StateMachine<?> state) {
+  void onRestored(NodeId node, SnapshotMeta snapshot, S state) {
     restored.put(node, snapshot);
     if (!isEqual(state, snapshot.index())) {
       throw violation(
@@ -151,44 +161,48 @@ final class StateComparison {
    * Returns whether other replicas reach the same state if and only if they restore a snapshot of the same entry. The snapshot
    * is then the reason for a difference, and not a command that isn't deterministic.
    */
-  private boolean isReproducedBy(SnapshotMeta snapshot, long throughIndex, StateMachine<?> state) {
-    byte[] actual = States.capture(state);
+  private boolean isReproducedBy(SnapshotMeta snapshot, long throughIndex, S state) {
+    Object actual = machines.digest(state);
     for (int i = 0; i < REPLAYS_MAX; i++) {
-      StateMachine<?> replica = stateMachines.get();
+      S replica = machines.create();
       States.restore(replica, snapshot, States.capture(replay(snapshot.index())));
       apply(replica, snapshot.index() + 1, throughIndex);
-      if (!Arrays.equals(States.capture(replica), actual)
-          || Arrays.equals(States.capture(replay(throughIndex)), actual)) {
+      if (!machines.digest(replica).equals(actual)
+          || machines.digest(replay(throughIndex)).equals(actual)) {
         return false;
       }
     }
     return true;
   }
 
-  private List<String> describe(NodeId node, StateMachine<?> state, long index) {
+  private List<String> describe(NodeId node, S state, long index) {
     List<String> texts = describe(state, index, List.of());
     return List.of("state of " + node, texts.get(0), "other replica", texts.get(1));
   }
 
   /** Describes the state, the correct state after the entry at {@code index}, and further states. */
-  private List<String> describe(StateMachine<?> state, long index, List<StateMachine<?>> more) {
-    byte[] actual = States.capture(state);
-    StateMachine<?> correct = replay(index);
-    for (int i = 1; i < REPLAYS_MAX && Arrays.equals(States.capture(correct), actual); i++) {
+  private List<String> describe(S state, long index, List<S> more) {
+    Object actual = machines.digest(state);
+    S correct = replay(index);
+    for (int i = 1; i < REPLAYS_MAX && machines.digest(correct).equals(actual); i++) {
       correct = replay(index);
     }
-    List<StateMachine<?>> states = new ArrayList<>(List.of(state, correct));
+    List<S> states = new ArrayList<>(List.of(state, correct));
     states.addAll(more);
-    return StateText.of(states);
+    if (!machines.comparesBytes() && state.describeState().isEmpty()) {
+      return StateExcerpt.of(
+          states.stream().map(each -> machines.digest(each).toString()).toList());
+    }
+    return StateText.of(List.copyOf(states));
   }
 
-  private StateMachine<?> replay(long throughIndex) {
-    StateMachine<?> replica = stateMachines.get();
+  private S replay(long throughIndex) {
+    S replica = machines.create();
     apply(replica, 1, throughIndex);
     return replica;
   }
 
-  private void apply(StateMachine<?> replica, long fromIndex, long throughIndex) {
+  private void apply(S replica, long fromIndex, long throughIndex) {
     for (long index = fromIndex; index <= throughIndex; index++) {
       var unused = EntryResult.apply(replica, log.entry(index));
     }

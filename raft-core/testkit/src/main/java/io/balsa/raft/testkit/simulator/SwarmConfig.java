@@ -184,7 +184,10 @@ final class SwarmConfig {
   /** Returns the names of all kinds of faults. */
   static SortedSet<String> switches() {
     try (World world = new World(0)) {
-      new Simulation<>(world, SimOptions.DEFAULT).nodes().get(0).restart();
+      new Simulation<>(world, SimOptions.DEFAULT, new Machines<>(RegisterMap.SUBJECT))
+          .nodes()
+          .get(0)
+          .restart();
       return world.switches().names();
     }
   }

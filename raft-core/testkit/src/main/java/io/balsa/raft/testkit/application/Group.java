@@ -1,0 +1,199 @@
+package io.balsa.raft.testkit.application;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** A further group on some of the hosts, and the operator who restarts, removes and adds its replicas. */
+final class Group {
+  /** After this number of election timeouts, a leader must know that a follower doesn't apply its entries. */
+  private static final int LAG_ELECTIONS = 4;
+
+  /** The number of election timeouts in which a majority on healthy hosts must have a leader. */
+  private static final int LEADERLESS_ELECTIONS = 10;
+
+  final Stage stage;
+  final GroupId id;
+  final Membership initial;
+  private final List<Replica<?>> replicas = new ArrayList<>();
+  private final Map<Long, NodeId> leaders = new HashMap<>();
+  private final boolean changesMembers;
+
+  /** The last time at which the application has given a reason for a new leader. */
+  private long disturbedAt;
+
+  private long electedAt;
+
+  Group(
+      Stage stage,
+      GroupId id,
+      List<NodeId> hosts,
+      BiFunction<Group, NodeId, Replica<?>> newReplica) {
+    this.stage = stage;
+    this.id = id;
+    this.initial =
+        Membership.ofVoters(hosts)
+            .withPriorities(stage.oneIn(2) ? Map.of(stage.pick(hosts), 1) : Map.of());
+    this.changesMembers = stage.oneIn(2);
+    hosts.forEach(host -> replicas.add(newReplica.apply(this, host)));
+  }
+
+  List<Replica<?>> replicas() {
+    return replicas;
+  }
+
+  /** Starts the clients and the operator for the current phase. */
+  void start() {
+    disturbedAt = stage.world.now();
+    stage.repeat(
+        stage.elections(stage.pick(List.of(1, 2, 8))) / 2, () -> withOpenReplica(Replica::work));
+    stage.repeat(stage.elections(stage.pick(List.of(4, 16))), () -> withOpenReplica(this::operate));
+  }
+
+  private void withOpenReplica(Consumer<Replica<?>> action) {
+    Replica<?> replica = stage.pick(replicas);
+    if (replica.isOpen()) {
+      action.accept(replica);
+    }
+  }
+
+  private void operate(Replica<?> replica) {
+    NodeId other = stage.pick(replicas).id;
+    switch (stage.random.nextInt(changesMembers && stage.phase() == Stage.Phase.FAULTS ? 10 : 3)) {
+      case 0, 1 -> replica.close();
+      case 2 -> {
+        onDisturbed(replica);
+        replica
+            .calls()
+            .add(
+                "transferLeadership",
+                replica.node().transferLeadership(other),
+                IllegalStateException.class,
+                done -> {});
+      }
+      case 3 -> replica.leave();
+      case 4, 5 -> {
+        if (replica.node().status().membership().voters().size() > 1) {
+          change(replica, other, false);
+        }
+      }
+      default -> change(replica, other, true);
+    }
+  }
+
+  private void change(Replica<?> replica, NodeId member, boolean adds) {
+    replica.note((adds ? "adds " : "removes ") + member);
+    var future =
+        adds
+            ? replica.node().addMember(member, member.value())
+            : replica.node().removeMember(member);
+    // A repeated removal can find that the member has become the only voter.
+    replica
+        .calls()
+        .add(
+            "a membership change",
+            future,
+            IllegalArgumentException.class,
+            outcome -> {
+              if (outcome instanceof Outcome.Committed<Membership> committed) {
+                stage.check(
+                    !committed.result().isJoint() && committed.result().contains(member) == adds,
+                    "ChangeOutcome",
+                    "%s has %s %s with the result %s",
+                    replica,
+                    adds ? "added" : "removed",
+                    member,
+                    committed);
+              }
+            });
+  }
+
+  /** Called when the application stops a replica or asks it for a transfer. A group that loses its majority also loses its leader. */
+  void onDisturbed(Replica<?> replica) {
+    if (replica.node().status().isLeader() || !hasMajority()) {
+      disturbedAt = stage.world.now();
+    }
+  }
+
+  private boolean hasMajority() {
+    return 2 * replicas.stream().filter(Replica::isOpen).count() > replicas.size();
+  }
+
+  void onStatus(Replica<?> replica, NodeStatus status) {
+    if (!status.isLeader()) {
+      return;
+    }
+    NodeId known = leaders.putIfAbsent(status.term(), replica.id);
+    stage.check(
+        known == null || known.equals(replica.id),
+        "ElectionSafety",
+        "%s and %s lead in term %d",
+        replica,
+        known,
+        status.term());
+    if (known == null && stage.phase() == Stage.Phase.HEALTHY_HOSTS) {
+      boolean isVoluntary = electedAt > disturbedAt;
+      stage.check(
+          !isVoluntary || replica.blockedNanos() < stage.elections(LAG_ELECTIONS),
+          "SuccessorCanServe",
+          "%s has replaced a healthy leader, although its state machine is blocked",
+          replica);
+      electedAt = stage.world.now();
+    }
+  }
+
+  /** Closes the leader for good, and waits until the other replicas have replaced it. */
+  void awaitFailover() {
+    leader().ifPresent(Replica::close);
+    stage.check(
+        !hasMajority()
+            || stage.world.await(() -> leader().isPresent(), stage.elections(LEADERLESS_ELECTIONS)),
+        "Progress",
+        "%s doesn't replace its closed leader",
+        id);
+  }
+
+  private Optional<Replica<?>> leader() {
+    return replicas.stream()
+        .filter(replica -> replica.isOpen() && replica.node().status().isLeader())
+        .findFirst();
+  }
+
+  /** Adds a removed replica again, if there is one. Describes what is missing until all replicas are equal and idle. */
+  Optional<String> settle() {
+    Replica<?> leader = leader().orElse(null);
+    if (leader == null || !replicas.stream().allMatch(Replica::isOpen)) {
+      return Optional.of(id + " lacks a leader or a replica");
+    }
+    NodeStatus led = leader.node().status();
+    for (Replica<?> replica : replicas) {
+      if (!led.membership().contains(replica.id)) {
+        var unused = leader.node().addMember(replica.id, replica.id.value());
+      }
+      if (!led.membership().isVoter(replica.id)
+          || replica.node().status().appliedIndex() < led.lastIndex()) {
+        return Optional.of(replica + " doesn't catch up");
+      }
+    }
+    return replicas.stream().flatMap(replica -> replica.unsettled().stream()).findFirst();
+  }
+
+  @Override
+  public String toString() {
+    return replicas.stream()
+        .map(
+            replica ->
+                replica.isOpen() ? replica.node().status().toString() : replica + " is closed")
+        .collect(Collectors.joining("\n"));
+  }
+}

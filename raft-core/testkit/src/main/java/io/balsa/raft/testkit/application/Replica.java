@@ -1,0 +1,161 @@
+package io.balsa.raft.testkit.application;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.StateMachine;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The replica of a further group on one host, which the application opens and closes at any time. */
+abstract class Replica<R> {
+  final Stage stage;
+  final NodeId id;
+  private final Group group;
+  private @Nullable HostApplication application;
+  private @Nullable RaftNode<R> node;
+  private final Supplier<NodeStatus> status = () -> node().status();
+  private boolean isOpen;
+
+  /** The commit index that the node must know when it is opened next, without the help of a leader. */
+  private long hintedIndex;
+
+  Replica(Group group, NodeId id) {
+    this.stage = group.stage;
+    this.group = group;
+    this.id = id;
+  }
+
+  /** Returns the state machine for the next node. */
+  abstract StateMachine<R> recover();
+
+  /** Starts the recovered node and its clients. */
+  abstract void start();
+
+  abstract Calls calls();
+
+  /** Makes a call as a client. */
+  abstract void work();
+
+  /** Called when {@code close} has returned. */
+  void onClosed() {}
+
+  /** Returns for how long the state machine has been blocking, or 0. */
+  long blockedNanos() {
+    return 0;
+  }
+
+  /** Describes what the clients of an open node still wait for. */
+  abstract Optional<String> unsettled();
+
+  final HostApplication application() {
+    return Objects.requireNonNull(application);
+  }
+
+  final RaftNode<R> node() {
+    return Objects.requireNonNull(node);
+  }
+
+  final boolean isOpen() {
+    return isOpen && application().isRunning();
+  }
+
+  final void onStarted(HostApplication started) {
+    application = started;
+    isOpen = false;
+    started.runBlocking(this::open);
+  }
+
+  private void open() {
+    if (stage.phase() == Stage.Phase.ENDED) {
+      return;
+    }
+    HostApplication owner = application();
+    RaftNode<R> opened = owner.host.createGroup(group.id, recover(), group.initial);
+    owner.process.checkAlive();
+    node = opened;
+    note("is opened");
+    stage.check(
+        opened.status().commitIndex() >= hintedIndex,
+        "ReplaysWithoutLeader",
+        "%s knew that %d was committed, but restarts with %s",
+        this,
+        hintedIndex,
+        opened.status());
+    owner.statuses().add(status);
+    opened.addListener(changed -> group.onStatus(this, changed));
+    start();
+    isOpen = true;
+    // If the whole host has failed, the simulator ends the process.
+    opened.onFailure(
+        failure -> {
+          if (node == opened && failure.getCause() instanceof InjectedException) {
+            close();
+          }
+        });
+  }
+
+  /** Expects that the node has stored its current commit index, or will do so before it stops. */
+  final void expectCommitHint() {
+    hintedIndex = node().status().commitIndex();
+  }
+
+  /** Closes the node, and opens it again later. */
+  final void close() {
+    if (!isOpen()) {
+      return;
+    }
+    isOpen = false;
+    HostApplication owner = application();
+    owner.runBlocking(
+        () -> {
+          note("is closed");
+          group.onDisturbed(this);
+          long commitIndex = node().status().commitIndex();
+          boolean isHealthy = stage.phase() == Stage.Phase.HEALTHY_HOSTS;
+          node().close();
+          owner.process.checkAlive();
+          owner.statuses().remove(status);
+          if (isHealthy && !node().stopped().isCompletedExceptionally()) {
+            hintedIndex = commitIndex;
+          }
+          onClosed();
+          stage.world.reached("GROUP_CLOSED");
+          stage.world.after(
+              stage.oneIn(2) ? 0 : stage.random.nextLong(stage.elections(10)),
+              () -> owner.runBlocking(this::open));
+        });
+  }
+
+  /** Removes the node from its group, and restarts it, as the application's process would. */
+  final void leave() {
+    RaftNode<R> leaving = node();
+    application()
+        .runBlocking(
+            () -> {
+              try {
+                leaving.leave();
+                stage.world.reached("GROUP_LEFT");
+              } catch (IllegalStateException
+                  | IllegalArgumentException
+                  | CompletionException
+                  | NodeStoppedException e) {
+                note("can't leave: " + e.getClass().getSimpleName());
+              }
+            });
+    close();
+  }
+
+  final void note(String event) {
+    stage.world.trace().note(id.value(), group.id + " " + event);
+  }
+
+  @Override
+  public final String toString() {
+    return id + "/" + group.id;
+  }
+}
