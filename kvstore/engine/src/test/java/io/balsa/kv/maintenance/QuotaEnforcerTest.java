@@ -24,14 +24,13 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.store.HeapStore;
-import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** A single member with an in-memory store, which is measured on demand. */
@@ -39,7 +38,9 @@ class QuotaEnforcerTest {
   private static final MemberId SELF = new MemberId(7);
   private static final int VALUE_BYTES = 1000;
 
-  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  /** Never advanced, so that no reclaim in the background changes the size of the store. */
+  private final ManualRuntime runtime = new ManualRuntime(1);
+
   private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
   private final RequestRouter router =
       new RequestRouter(
@@ -104,6 +105,7 @@ class QuotaEnforcerTest {
     while (state.compactStep()) {
       assertThat(noSpaceRaised()).isFalse();
     }
+    state.reclaimSpace();
     assertThat(enforcer.refusal(put("at once"))).isEmpty();
   }
 
@@ -151,6 +153,7 @@ class QuotaEnforcerTest {
     while (state.compactStep()) {
       assertThat(noSpaceRaised()).isTrue();
     }
+    state.reclaimSpace();
     enforcer.measure();
     assertThat(noSpaceRaised()).isFalse();
     done(put("again"));

@@ -5,7 +5,6 @@ import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -13,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +46,8 @@ public final class HeapStore implements OrderedStore {
   public record Factory(Disk disk, Faults faults) implements StoreFactory {
     @Override
     public OrderedStore open(Path dir, RocksSettings settings) {
-      return new HeapStore(disk, dir, faults);
+      RowsFile file = new RowsFile(disk, dir);
+      return new HeapStore(file.read(), file::write, faults);
     }
 
     @Override
@@ -61,42 +62,35 @@ public final class HeapStore implements OrderedStore {
     }
   }
 
-  private final Disk disk;
-  private final Path dir;
+  private final Consumer<PersistentTree> flushes;
   private final Faults faults;
   private final CompletableFuture<Void> damaged = new CompletableFuture<>();
   private volatile PersistentTree rows;
   private volatile boolean closed;
 
   // Guarded by this.
+  private PersistentTree durable;
   private boolean isDirty;
   private boolean isMemtableFull;
 
   /** The size of the overwritten and deleted rows since the last {@link #reclaim}. */
   private long garbageBytes;
 
-  /** Creates an empty store on a disk of its own. */
+  /** Creates an empty store without a file. */
   public HeapStore() {
-    this(new MemoryDisk(), Path.of("/state"), Faults.NONE);
+    this(PersistentTree.EMPTY, flushed -> {}, Faults.NONE);
   }
 
-  private HeapStore(Disk disk, Path dir, Faults faults) {
-    this.disk = disk;
-    this.dir = dir;
+  private HeapStore(PersistentTree rows, Consumer<PersistentTree> flushes, Faults faults) {
+    this.rows = rows;
+    this.durable = rows;
+    this.flushes = flushes;
     this.faults = faults;
-    try {
-      disk.createDirectories(dir);
-      disk.force(dir); // RocksDB writes a new manifest, which makes the recovered state durable.
-      Path file = dir.resolve(FILE);
-      this.rows = disk.exists(file) ? RowsFile.decode(disk.read(file)) : PersistentTree.EMPTY;
-    } catch (IOException e) {
-      throw failure(e);
-    }
   }
 
   /** Returns the store after a crash, with the rows that were flushed last. */
-  public HeapStore afterCrash() {
-    return new HeapStore(disk, dir, faults);
+  public synchronized HeapStore afterCrash() {
+    return new HeapStore(durable, flushes, faults);
   }
 
   @Override
@@ -144,22 +138,12 @@ public final class HeapStore implements OrderedStore {
     }
   }
 
-  private void save(PersistentTree durable) {
-    try {
-      disk.replace(dir, FILE, RowsFile.encode(durable));
-    } catch (IOException e) {
-      throw failure(e);
-    }
-    rows = durable;
+  private void save(PersistentTree all) {
+    flushes.accept(all);
+    rows = all;
+    durable = all;
     isDirty = false;
     isMemtableFull = false;
-  }
-
-  private StorageException failure(IOException e) {
-    String message = "can't use " + dir + ": " + e;
-    return StorageException.isShortage(e)
-        ? new StorageException.Retryable(message, e)
-        : new StorageException(message, e);
   }
 
   /** Like a checkpoint of RocksDB, flushes the store. */
@@ -303,7 +287,7 @@ public final class HeapStore implements OrderedStore {
       }
       if (faults.readsDamage()) {
         DataCorruptionException damage =
-            new DataCorruptionException("block checksum mismatch in " + dir);
+            new DataCorruptionException("block checksum mismatch in the state");
         damaged.completeExceptionally(damage);
         throw damage;
       }

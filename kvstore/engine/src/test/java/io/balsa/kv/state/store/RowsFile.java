@@ -1,15 +1,44 @@
 package io.balsa.kv.state.store;
 
 import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.StorageException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** The file of a {@link HeapStore}: a checksum, and then each key and each value with its length. Stateless. */
-final class RowsFile {
-  private RowsFile() {}
+/** The file of a {@link HeapStore}: a checksum, and then each key and each value with its length. */
+record RowsFile(Disk disk, Path dir) {
+  /** Creates the directory if necessary. As in RocksDB, the recovered rows are durable. */
+  PersistentTree read() {
+    try {
+      disk.createDirectories(dir);
+      disk.force(dir);
+      Path file = dir.resolve(HeapStore.FILE);
+      return disk.exists(file) ? decode(disk.read(file)) : PersistentTree.EMPTY;
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  void write(PersistentTree rows) {
+    try {
+      disk.replace(dir, HeapStore.FILE, encode(rows));
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  private StorageException failure(IOException e) {
+    String message = "can't use " + dir + ": " + e;
+    return StorageException.isShortage(e)
+        ? new StorageException.Retryable(message, e)
+        : new StorageException(message, e);
+  }
 
   static byte[] encode(PersistentTree rows) {
     List<byte[]> fields = new ArrayList<>();
