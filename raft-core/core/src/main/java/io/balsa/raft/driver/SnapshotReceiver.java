@@ -235,8 +235,14 @@ final class SnapshotReceiver {
     }
 
     void discard() {
-      if (writer != null) {
-        writer.close();
+      try {
+        if (writer != null) {
+          writer.close();
+        }
+      } catch (StorageException.Retryable e) {
+        log.warn("{}: can't delete an incomplete snapshot: {}", group, e.getMessage());
+      } catch (RuntimeException | Error e) {
+        host.failStop().fail(group + ": can't delete an incomplete snapshot", e);
       }
     }
   }

@@ -7,6 +7,7 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
@@ -23,12 +24,16 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.disk.FaultyDisk;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -271,7 +276,28 @@ final class VirtualTimeTest {
     assertThat(machine.flushes).isZero();
   }
 
+  @Test
+  void diskErrorWhileDiscardingAPartialSnapshotStopsTheNode() {
+    FaultyDisk disk = new FaultyDisk(new MemoryDisk());
+    RaftNode<Integer> receiver =
+        host(B, FileSnapshotStore.on(disk, Path.of("/snapshots")))
+            .openGroup(GroupId.of(0), new Machine(0), List.of(A));
+    runtime.join(compacted(0, new Machine(HOUR_OF_BYTES)).addMember(B, "b"));
+    runtime.advance(Duration.ofSeconds(10));
+    network.isolate(B);
+    runtime.advance(Duration.ofSeconds(1));
+
+    disk.failAt(disk.calls() + 1, FaultyDisk.Fault.BROKEN, false);
+    runtime.advance(MINUTE.multipliedBy(2));
+
+    assertThat(receiver.stopped()).isCompletedExceptionally();
+  }
+
   private RaftHost host(NodeId id) {
+    return host(id, new MemorySnapshotStore());
+  }
+
+  private RaftHost host(NodeId id, SnapshotStore snapshots) {
     return hosts.computeIfAbsent(
         id,
         self ->
@@ -280,7 +306,7 @@ final class VirtualTimeTest {
                 .config(CONFIG)
                 .transport(network.transport(self))
                 .logStore(new MemoryLogStore())
-                .snapshotStore(new MemorySnapshotStore())
+                .snapshotStore(snapshots)
                 .start());
   }
 
