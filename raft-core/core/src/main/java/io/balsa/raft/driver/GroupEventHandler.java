@@ -378,7 +378,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     transfers.update(status, core.transferTarget(), now);
     deadline =
         Math.min(
-            Math.min(core.nextDeadline(), transfers.nextDeadline()),
+            Math.min(
+                core.nextDeadline(),
+                Math.min(transfers.nextDeadline(), snapshotReceiver.nextDeadline())),
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
                 Math.min(context.reads().nextDeadline(), commitHintDueAt)));

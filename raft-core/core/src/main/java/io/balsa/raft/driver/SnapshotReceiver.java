@@ -107,11 +107,18 @@ final class SnapshotReceiver {
     }
   }
 
+  /** Returns the time at which {@link #expire} must be called even if the group is idle. */
+  long nextDeadline() {
+    return current == null || current.isComplete
+        ? Long.MAX_VALUE
+        : current.lastChunkAt + SILENCE_MAX_NANOS;
+  }
+
   /** Abandons the transfer if no chunk has arrived for {@link #SILENCE_MAX_NANOS}. */
   void expire(long nowNanos) {
     abandonFailed(nowNanos);
     Incoming silent = current;
-    if (silent != null && !silent.isComplete && nowNanos - silent.lastChunkAt > SILENCE_MAX_NANOS) {
+    if (silent != null && nowNanos >= nextDeadline()) {
       current = null;
       writes.add(
           () -> {
@@ -186,6 +193,8 @@ final class SnapshotReceiver {
           e.getMessage());
       incoming.discard();
       incoming.diskWasFull = true;
+      inbox.accept(new Input.TimePassed()); // The event loop ends the transfer.
+
       respond(incoming.from, incoming.term, incoming.id, -1);
     } catch (RuntimeException | Error e) {
       host.failStop().fail(group + ": can't store a received snapshot", e);

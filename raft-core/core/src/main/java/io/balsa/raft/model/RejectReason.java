@@ -11,7 +11,8 @@ public enum RejectReason {
   SUPERSEDED("an entry of another leader replaced the command in the log"),
   TIMED_OUT("the request timed out"),
   NOT_A_MEMBER("this node isn't a member of the group"),
-  CHANGE_IN_PROGRESS("another membership change is in progress"),
+  CHANGE_IN_PROGRESS(
+      "another membership change is in progress, or a remaining voter has yet to join"),
   MEMBERSHIP_MISMATCH("the current membership isn't the expected one"),
   NOT_CAUGHT_UP("a new voter must first catch up as a learner"),
   NOTHING_TO_CHANGE("the membership already matches the request"),

@@ -81,9 +81,27 @@ final class MembershipChanger {
     if (witnessProblem.isPresent()) {
       return witnessProblem;
     }
-    return addsLaggingVoter(leader, change)
-        ? Optional.of(RejectReason.NOT_CAUGHT_UP)
+    if (addsLaggingVoter(leader, change)) {
+      return Optional.of(RejectReason.NOT_CAUGHT_UP);
+    }
+    return mayNeedBlankVoter(leader, change)
+        ? Optional.of(RejectReason.CHANGE_IN_PROGRESS)
         : Optional.empty();
+  }
+
+  /**
+   * Returns whether the new majority may depend on an initial voter that hasn't joined yet. Such a voter joins by another
+   * change, which would wait for this one forever.
+   */
+  private boolean mayNeedBlankVoter(LeaderState leader, MembershipChange change) {
+    return state.config.bootstrapQuorum() == BootstrapQuorum.MAJORITY
+        && !new JointQuorum(Membership.ofVoters(change.voters()))
+            .isMetBy(
+                voter -> {
+                  Progress progress = leader.progress.get(voter);
+                  return voter.equals(state.self())
+                      || (progress != null && hasAcknowledgedAnything(progress));
+                });
   }
 
   private boolean addsLaggingVoter(LeaderState leader, MembershipChange change) {

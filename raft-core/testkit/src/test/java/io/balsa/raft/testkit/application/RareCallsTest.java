@@ -1,0 +1,116 @@
+package io.balsa.raft.testkit.application;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.message.Message;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import io.balsa.raft.testkit.simulator.RegisterMap;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Combinations of calls at which the library has failed under the simulated application. */
+@Timeout(60)
+final class RareCallsTest {
+  private static final NodeId A = NodeId.of("a");
+  private static final NodeId B = NodeId.of("b");
+  private static final NodeId C = NodeId.of("c");
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final MemoryNetwork network = new MemoryNetwork(runtime);
+
+  @Test
+  void removalWaitsForTheInitialVoterThatTheNewMajorityNeeds() {
+    RaftNode<?> a = open(A, new RegisterMap(), A, B, C);
+    open(B, new RegisterMap(), A, B, C);
+    a.awaitLeader(MINUTE);
+    var removal = a.removeMember(B);
+    runtime.advance(Duration.ofSeconds(1));
+    open(C, new RegisterMap(), A, B, C);
+    runtime.advance(MINUTE);
+    assertThat(runtime.join(removal)).isInstanceOf(Outcome.Committed.class);
+    assertThat(a.status().committedMembership().voters()).containsExactly(A, C);
+  }
+
+  @Test
+  void voterThatIsBeingRemovedCanBeAdded() {
+    Membership joint =
+        new Membership(
+            new TreeSet<>(List.of(A)),
+            new TreeSet<>(List.of(A, B)),
+            new TreeSet<>(),
+            new TreeSet<>());
+    assertThat(MembershipChange.adding(EntryId.ZERO, joint, B, "b").promotable())
+        .containsExactly(B);
+  }
+
+  @Test
+  void closeFailsAChangeThatWaitsForALeader() {
+    RaftNode<?> a = open(A, new RegisterMap(), A, B, C);
+    var removal = a.removeMember(B);
+    runtime.runDueTasks();
+    a.close();
+    assertThat(removal).isCompletedExceptionally();
+  }
+
+  @Test
+  void takeSnapshotCompletesAfterAnAbandonedTransfer() {
+    RaftNode<?> a = open(A, new RegisterMap(), A);
+    a.awaitLeader(MINUTE);
+    Message firstChunk =
+        new Message.InstallSnapshotRequest(
+            a.status().term(),
+            new SnapshotMeta(
+                new EntryId(1, 1), new MembershipEntry(EntryId.ZERO, a.status().membership())),
+            1,
+            0,
+            Bytes.ofLong(1),
+            false);
+    Transport peer = network.transport(B);
+    peer.start(
+        new Transport.Inbound() {
+          @Override
+          public void onMessages(NodeId from, List<GroupMessage> messages) {}
+
+          @Override
+          public void onPeerUnreachable(NodeId node) {}
+        });
+    peer.send(A, List.of(new GroupMessage(GroupId.DEFAULT, firstChunk)));
+    runtime.runDueTasks();
+    var snapshot = a.takeSnapshot();
+    runtime.advance(MINUTE.multipliedBy(2));
+    assertThat(snapshot).isCompleted();
+  }
+
+  private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {
+    return RaftHost.builder(self)
+        .runtime(runtime)
+        .config(RaftConfig.builder().bootstrapQuorum(RaftConfig.BootstrapQuorum.MAJORITY).build())
+        .transport(network.transport(self))
+        .logStore(new MemoryLogStore())
+        .snapshotStore(new MemorySnapshotStore())
+        .start()
+        .openGroup(GroupId.DEFAULT, machine, List.of(voters));
+  }
+}
