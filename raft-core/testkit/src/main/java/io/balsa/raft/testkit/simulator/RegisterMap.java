@@ -17,7 +17,7 @@ import java.util.TreeMap;
  */
 public final class RegisterMap implements StateMachine<Long> {
   /** A workload that writes and reads five registers. */
-  public static final SimWorkload<RegisterMap> SUBJECT = new Subject();
+  public static final SimWorkload<RegisterMap> SUBJECT = new Subject("");
 
   private static final int REGISTERS = 5;
 
@@ -70,7 +70,13 @@ public final class RegisterMap implements StateMachine<Long> {
     }
   }
 
-  private static final class Subject implements SimWorkload<RegisterMap> {
+  /** Like {@link #SUBJECT}, but all runs have the feature "groups" or "locks", instead of a few. */
+  public static SimWorkload<RegisterMap> always(String feature) {
+    return new Subject(feature);
+  }
+
+  /** @param feature the name of a switch that all runs enable, or "" */
+  record Subject(String feature) implements SimWorkload<RegisterMap> {
     @Override
     public RegisterMap create() {
       return new RegisterMap();

@@ -57,7 +57,8 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     this.options = options;
     this.machines = machines;
     this.features = world.random("features");
-    this.swarm = new SwarmConfig(world, options.scope(), options.subject() == RegisterMap.SUBJECT);
+    this.swarm =
+        new SwarmConfig(world, options.scope(), options.subject() instanceof RegisterMap.Subject);
     this.network = new SimNetwork(world, swarm.network);
     this.invariants = new Invariants(this);
     this.stateComparison =
@@ -94,8 +95,11 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   /** Like {@link World#isEnabled}, for features that test only the library, and are off with the workloads of users. */
   boolean enablesBuiltIn(String name, double share) {
     boolean isBuiltIn =
-        options.subject() == RegisterMap.SUBJECT || options.subject() == SessionWorkload.SUBJECT;
-    return world.isEnabled(name, isBuiltIn ? share : 0);
+        options.subject() instanceof RegisterMap.Subject
+            || options.subject() == SessionWorkload.SUBJECT;
+    boolean isForced =
+        options.subject() instanceof RegisterMap.Subject subject && subject.feature().equals(name);
+    return world.isEnabled(name, isForced ? 1 : isBuiltIn ? share : 0);
   }
 
   Machines<S> machines() {
