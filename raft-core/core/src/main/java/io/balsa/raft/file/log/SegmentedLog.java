@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link io.balsa.raft.file.FileLogStore}. */
 public final class SegmentedLog implements LogStore {
@@ -61,6 +62,8 @@ public final class SegmentedLog implements LogStore {
 
   /** The reason why the store is unusable; empty while it is usable. */
   private volatile String failure = "";
+
+  private volatile @Nullable Throwable failureCause;
 
   private SegmentedLog(
       LogDirectory directory,
@@ -298,7 +301,9 @@ public final class SegmentedLog implements LogStore {
 
   private void checkUsable() {
     if (!failure.isEmpty()) {
-      throw new StorageException("the log in " + directory.path() + " can't be used: " + failure);
+      String message = "the log in " + directory.path() + " can't be used: " + failure;
+      Throwable cause = failureCause;
+      throw cause == null ? new StorageException(message) : new StorageException(message, cause);
     }
   }
 
@@ -310,6 +315,7 @@ public final class SegmentedLog implements LogStore {
       } catch (StorageException.Retryable e) {
         throw e;
       } catch (RuntimeException | Error e) {
+        failureCause = e;
         failure = "an earlier operation failed: " + e;
         throw e;
       }

@@ -86,7 +86,7 @@ public final class Application {
    * Starts the application in a process whose host has opened the default group.
    *
    * @param status the status of the default group
-   * @param onFailure called if a group can't be opened; must end the process
+   * @param onFailure called if a group fails or can't be opened; must end the process
    */
   public HostApplication onStarted(
       SimProcess process,

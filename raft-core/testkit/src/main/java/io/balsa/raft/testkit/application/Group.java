@@ -5,11 +5,12 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Role;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -26,13 +27,11 @@ final class Group {
   final GroupId id;
   final Membership initial;
   private final List<Replica<?>> replicas = new ArrayList<>();
-  private final Map<Long, NodeId> leaders = new HashMap<>();
+  private final TreeMap<Long, NodeId> leaders = new TreeMap<>();
   private final boolean changesMembers;
 
-  /** The last time at which the application has given a reason for a new leader. */
-  private long disturbedAt;
-
-  private long electedAt;
+  /** The last term whose leader had to be replaced. */
+  private long disturbedTerm;
 
   Group(
       Stage stage,
@@ -54,7 +53,7 @@ final class Group {
 
   /** Starts the clients and the operator for the current phase. */
   void start() {
-    disturbedAt = stage.world.now();
+
     stage.repeat(
         stage.elections(stage.pick(List.of(1, 2, 8))) / 2, () -> withOpenReplica(Replica::work));
     stage.repeat(stage.elections(stage.pick(List.of(4, 16))), () -> withOpenReplica(this::operate));
@@ -72,6 +71,7 @@ final class Group {
     switch (stage.random.nextInt(changesMembers && stage.phase() == Stage.Phase.FAULTS ? 10 : 3)) {
       case 0, 1 -> replica.close();
       case 2 -> {
+        replica.note("transfers its leadership to " + other);
         onDisturbed(replica);
         replica
             .calls()
@@ -120,8 +120,9 @@ final class Group {
 
   /** Called when the application stops a replica or asks it for a transfer. A group that loses its majority also loses its leader. */
   void onDisturbed(Replica<?> replica) {
-    if (replica.node().status().isLeader() || !hasMajority()) {
-      disturbedAt = stage.world.now();
+    NodeStatus status = replica.node().status();
+    if (status.role() != Role.FOLLOWER || !hasMajority()) {
+      disturbedTerm = Math.max(status.term(), leaders.isEmpty() ? 0 : leaders.lastKey());
     }
   }
 
@@ -130,7 +131,18 @@ final class Group {
   }
 
   void onStatus(Replica<?> replica, NodeStatus status) {
+    stage
+        .world
+        .trace()
+        .log(
+            replica.id.value(),
+            () ->
+                "%s is %s in term %d: %s"
+                    .formatted(id, status.role(), status.term(), status.membership()));
     if (!status.isLeader()) {
+      if (replica.id.equals(leaders.get(status.term()))) {
+        disturbedTerm = Math.max(disturbedTerm, status.term()); // It has lost its majority.
+      }
       return;
     }
     NodeId known = leaders.putIfAbsent(status.term(), replica.id);
@@ -142,13 +154,16 @@ final class Group {
         known,
         status.term());
     if (known == null && stage.phase() == Stage.Phase.HEALTHY_HOSTS) {
-      boolean isVoluntary = electedAt > disturbedAt;
+      boolean isVoluntary =
+          status.term() - 1 > disturbedTerm && leaders.containsKey(status.term() - 1);
       stage.check(
           !isVoluntary || replica.blockedNanos() < stage.elections(LAG_ELECTIONS),
           "SuccessorCanServe",
           "%s has replaced a healthy leader, although its state machine is blocked",
           replica);
-      electedAt = stage.world.now();
+      if (!replica.isOpen() || !hasMajority()) {
+        disturbedTerm = status.term();
+      }
     }
   }
 

@@ -17,7 +17,7 @@ public final class HostApplication {
   final SimProcess process;
   final RaftHost host;
   private final Stage stage;
-  private final Consumer<RaftException> onFailure;
+  final Consumer<RaftException> onFailure;
   private final List<NodeProbe> probes = new ArrayList<>();
   private final List<Supplier<NodeStatus>> statuses = new ArrayList<>();
 

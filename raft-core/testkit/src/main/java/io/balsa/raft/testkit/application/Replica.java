@@ -90,10 +90,12 @@ abstract class Replica<R> {
     opened.addListener(changed -> group.onStatus(this, changed));
     start();
     isOpen = true;
-    // If the whole host has failed, the simulator ends the process.
+
     opened.onFailure(
         failure -> {
-          if (node == opened && failure.getCause() instanceof InjectedException) {
+          if (!(failure.getCause() instanceof InjectedException)) {
+            owner.onFailure.accept(failure);
+          } else if (node == opened) {
             close();
           }
         });

@@ -43,6 +43,7 @@ final class Stage {
   }
 
   void enter(Phase next) {
+    world.trace().note("*", "application: " + next);
     phase = next;
     phaseEnd.complete(null);
     phaseEnd = new CompletableFuture<>();
