@@ -2,14 +2,8 @@ package io.balsa.kv.state;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.CompactionRequest;
-import io.balsa.kv.proto.Compare;
-import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
-import io.balsa.kv.proto.PutRequest;
-import io.balsa.kv.proto.RangeRequest;
-import io.balsa.kv.proto.RequestOp;
-import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.LeaseRemainders;
@@ -21,7 +15,7 @@ import java.util.Random;
 import java.util.function.LongUnaryOperator;
 
 /** Random commands and reads from a seed, with few distinct keys, unusual bytes, and some invalid requests. */
-final class RandomCommands {
+final class RandomCommands extends RandomRequests {
   private static final List<String> KEYS =
       List.of(
           "a",
@@ -43,10 +37,8 @@ final class RandomCommands {
           "zz");
   private static final long[] LEASES = {1, 2, 3, 77, Long.MAX_VALUE, Long.MIN_VALUE, -1};
 
-  private final Random random;
-
   RandomCommands(long seed) {
-    this.random = new Random(seed);
+    super(new Random(seed), 20);
   }
 
   KvCommand.Builder command(
@@ -89,11 +81,13 @@ final class RandomCommands {
         .setGrantIndex(grantIndex.applyAsLong(id) - (random.nextInt(4) == 0 ? 1 : 0));
   }
 
-  private long lease() {
+  @Override
+  protected long lease() {
     return LEASES[random.nextInt(LEASES.length)];
   }
 
-  ByteString key() {
+  @Override
+  public ByteString key() {
     return bytes(KEYS.get(random.nextInt(KEYS.size())));
   }
 
@@ -101,104 +95,12 @@ final class RandomCommands {
     return ByteString.copyFrom(latin1, java.nio.charset.StandardCharsets.ISO_8859_1);
   }
 
-  /** An empty, unbounded or random range end, possibly before the range's first key. */
-  ByteString end() {
-    return switch (random.nextInt(4)) {
-      case 0 -> ByteString.EMPTY;
-      case 1 -> bytes("\0");
-      default -> key();
-    };
-  }
-
-  private ByteString value() {
+  @Override
+  protected ByteString value() {
     int large = random.nextInt(4) == 0 ? VersionRow.SMALL_VALUE_BYTES_MAX - 2 : 0;
     byte[] value = new byte[large + random.nextInt(20)];
     random.nextBytes(value);
-    return random.nextInt(10) == 0 ? bytes("same") : ByteString.copyFrom(value);
-  }
-
-  private PutRequest put() {
-    PutRequest.Builder put = PutRequest.newBuilder().setKey(key()).setValue(value());
-    put.setPrevKv(random.nextBoolean());
-    if (random.nextInt(3) == 0) {
-      put.setLease(lease());
-    }
-    if (random.nextInt(8) == 0) {
-      put.setIgnoreValue(true).setValue(random.nextInt(6) == 0 ? bytes("no") : ByteString.EMPTY);
-    }
-    if (random.nextInt(8) == 0) {
-      put.setIgnoreLease(true).setLease(random.nextInt(6) == 0 ? 1 : 0);
-    }
-    return put.build();
-  }
-
-  private DeleteRangeRequest delete() {
-    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(key());
-    // Mostly single keys, so that the store doesn't become empty all the time.
-    delete.setRangeEnd(random.nextInt(4) == 0 ? end() : ByteString.EMPTY);
-    return delete.setPrevKv(random.nextBoolean()).build();
-  }
-
-  RangeRequest range(long revision) {
-    RangeRequest.Builder range = RangeRequest.newBuilder().setKey(key()).setRangeEnd(end());
-    if (random.nextBoolean()) {
-      range.setKey(bytes("\0")).setRangeEnd(bytes("\0"));
-    }
-    if (random.nextBoolean()) {
-      range.setRevision(revision - random.nextInt(60) + 1);
-    }
-    range.setLimit(random.nextBoolean() ? random.nextInt(6) : 0);
-    range.setSortOrderValue(random.nextInt(3));
-    range.setSortTargetValue(random.nextInt(3) == 0 ? random.nextInt(5) : 0);
-    range.setKeysOnly(random.nextInt(4) == 0).setCountOnly(random.nextInt(6) == 0);
-    if (random.nextInt(4) == 0) {
-      range.setMinModRevision(bound(revision)).setMaxModRevision(bound(revision));
-      range.setMinCreateRevision(bound(revision)).setMaxCreateRevision(bound(revision));
-    }
-    return range.build();
-  }
-
-  private long bound(long revision) {
-    return random.nextBoolean() ? 0 : Math.max(0, revision - random.nextInt(40));
-  }
-
-  private TxnRequest txn(long revision, int depth) {
-    TxnRequest.Builder txn = TxnRequest.newBuilder();
-    for (int i = random.nextInt(3); i > 0; i--) {
-      txn.addCompare(compare(revision));
-    }
-    for (int i = random.nextInt(4); i > 0; i--) {
-      txn.addSuccess(op(revision, depth));
-    }
-    for (int i = random.nextInt(4); i > 0; i--) {
-      txn.addFailure(op(revision, depth));
-    }
-    return txn.build();
-  }
-
-  private Compare compare(long revision) {
-    Compare.Builder compare = Compare.newBuilder().setKey(key());
-    compare.setRangeEnd(random.nextInt(4) == 0 ? end() : ByteString.EMPTY);
-    compare.setResultValue(random.nextInt(4)).setTargetValue(random.nextInt(5));
-    // The value sometimes belongs to a target other than the compared one.
-    return switch (random.nextInt(6)) {
-      case 0 -> compare.setVersion(random.nextInt(3)).build();
-      case 1 -> compare.setCreateRevision(bound(revision)).build();
-      case 2 -> compare.setModRevision(bound(revision)).build();
-      case 3 -> compare.setValue(bytes("same")).build();
-      case 4 -> compare.setLease(lease()).build();
-      default -> compare.build();
-    };
-  }
-
-  private RequestOp op(long revision, int depth) {
-    RequestOp.Builder op = RequestOp.newBuilder();
-    return switch (random.nextInt(depth > 0 ? 12 : 10)) {
-      case 0, 1, 2, 3, 4 -> op.setRequestPut(put()).build();
-      case 5, 6 -> op.setRequestDeleteRange(delete()).build();
-      case 7, 8, 9 -> op.setRequestRange(range(revision)).build();
-      default -> op.setRequestTxn(txn(revision, depth - 1)).build();
-    };
+    return random.nextInt(10) == 0 ? COMMON_VALUE : ByteString.copyFrom(value);
   }
 
   int below(int bound) {

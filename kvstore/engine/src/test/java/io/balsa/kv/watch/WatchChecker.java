@@ -1,130 +1,130 @@
 package io.balsa.kv.watch;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchResponse;
-import io.balsa.kv.state.mvcc.RevisionEvents;
-import io.balsa.raft.model.Bytes;
+import io.balsa.kv.state.RequestModel;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /**
- * Checks the responses of one watcher against the complete history. etcd's guarantees (ordered, unique, reliable, atomic,
- * resumable, bookmarkable) together mean: the received events are a prefix of the expected ones, end at a revision boundary, and
- * include all events up to each reported revision.
+ * Checks the responses of one watcher against the history, and throws an {@link AssertionError} for a wrong one. etcd's
+ * guarantees (ordered, unique, reliable, atomic, resumable, bookmarkable) together mean: each response contains exactly the
+ * watcher's events between the revision of the previous response and its own.
  */
-final class WatchChecker {
+public final class WatchChecker {
+
   private final String name;
   private final WatchCreateRequest request;
-  private final List<Event> expected = new ArrayList<>();
-  private final long createdRevision;
-  private final Set<Long> compactions;
-  private int delivered;
-  private boolean inFragment;
+  private final LongFunction<List<Event>> history;
+  private final Predicate<Event> mayLackPrevKv;
+
+  /** The events of the fragments so far. */
+  private final List<Event> received = new ArrayList<>();
+
   private long reportedRevision;
+  private int delivered;
   private boolean isCanceled;
   private long compactRevision;
 
-  WatchChecker(String name, WatchCreateRequest request, WatchResponse created, TestStore store) {
+  /**
+   * @param history returns the events of a revision, with their {@code prev_kv}
+   * @param mayLackPrevKv whether a compaction may have removed the previous version
+   */
+  public WatchChecker(
+      String name,
+      WatchCreateRequest request,
+      WatchResponse created,
+      LongFunction<List<Event>> history,
+      Predicate<Event> mayLackPrevKv) {
     this.name = name;
-    this.compactions = store.compactions();
     this.request = request;
-    this.createdRevision = created.getHeader().getRevision();
-    assertThat(created.getCreated()).as("%s: first response is the creation", name).isTrue();
-    assertThat(created.getEventsCount()).as("%s: creation has no events", name).isZero();
-    long start = request.getStartRevision() == 0 ? createdRevision + 1 : request.getStartRevision();
-    this.reportedRevision = start - 1;
-    for (RevisionEvents revision : store.history()) {
-      if (revision.revision() >= start) {
-        revision.events().stream()
-            .filter(this::matches)
-            .map(this::inRequestedForm)
-            .forEach(expected::add);
-      }
-    }
-  }
-
-  private boolean matches(Event event) {
-    KeyRange range =
-        new KeyRange(
-            Bytes.wrap(request.getKey().toByteArray()),
-            Bytes.wrap(request.getRangeEnd().toByteArray()));
-    FilterType filter =
-        event.getType() == Event.EventType.DELETE ? FilterType.NODELETE : FilterType.NOPUT;
-    return range.contains(FakeHistory.keyOf(event)) && !request.getFiltersList().contains(filter);
-  }
-
-  private Event inRequestedForm(Event event) {
-    return request.getPrevKv() ? event : event.toBuilder().clearPrevKv().build();
+    this.history = history;
+    this.mayLackPrevKv = mayLackPrevKv;
+    long start = request.getStartRevision();
+    this.reportedRevision = start == 0 ? created.getHeader().getRevision() : start - 1;
+    check(created.getCreated() && created.getEventsCount() == 0, "isn't a creation", created);
   }
 
   /** Checks the next response for this watcher. */
-  void onResponse(WatchResponse response) {
-    assertThat(isCanceled).as("%s: response after cancellation: %s", name, response).isFalse();
-    assertThat(response.getCreated()).as("%s: repeated creation", name).isFalse();
+  public void onResponse(WatchResponse response) {
+    check(!isCanceled, "follows the cancellation", response);
+    check(!response.getCreated(), "repeats the creation", response);
     if (response.getCanceled()) {
       isCanceled = true;
       compactRevision = response.getCompactRevision();
-      if (compactRevision != 0) {
-        assertThat(compactRevision)
-            .as("%s: next revision is compacted", name)
-            .isGreaterThan(reportedRevision + 1);
-      }
+      check(
+          compactRevision == 0 || compactRevision > reportedRevision + 1,
+          "cancels although the next revision isn't compacted",
+          response);
       return;
     }
-    for (Event event : response.getEventsList()) {
-      assertThat(delivered).as("%s: unexpected event %s", name, event).isLessThan(expected.size());
-      Event next = expected.get(delivered);
-      if (!event.hasPrevKv() && mayBeCompacted(next)) {
-        next = next.toBuilder().clearPrevKv().build();
+    received.addAll(response.getEventsList());
+    if (response.getFragment()) {
+      check(request.getFragment(), "is a fragment that wasn't requested", response);
+    } else {
+      advanceTo(response.getHeader().getRevision());
+    }
+  }
+
+  /** Checks that exactly the events up to a reported revision have been received. */
+  public void onProgress(long revision) {
+    check(received.isEmpty(), "is reported between two fragments", revision);
+    advanceTo(revision);
+  }
+
+  private void advanceTo(long revision) {
+    check(revision >= reportedRevision, "is reported, so a resumed watch repeats events", revision);
+    List<Event> expected = owedThrough(revision);
+    for (int i = 0; i < expected.size(); i++) {
+      Event next = expected.get(i);
+      check(i < received.size() && isFormOf(next, received.get(i)), "is missing or wrong", next);
+    }
+    check(received.size() == expected.size(), "has too many events", received);
+    delivered += received.size();
+    received.clear();
+    reportedRevision = revision;
+  }
+
+  private boolean isFormOf(Event expected, Event event) {
+    if (event.hasPrevKv()) {
+      return request.getPrevKv() && event.equals(expected);
+    }
+    boolean needsPrevKv =
+        request.getPrevKv() && expected.hasPrevKv() && !mayLackPrevKv.test(expected);
+    return !needsPrevKv
+        && event.getType() == expected.getType()
+        && event.getKv().equals(expected.getKv());
+  }
+
+  /** Returns the events up to a revision that the watcher has yet to receive. */
+  public List<Event> owedThrough(long revision) {
+    List<Event> owed = new ArrayList<>();
+    for (long next = reportedRevision + 1; next <= revision && !isCanceled; next++) {
+      for (Event event : history.apply(next)) {
+        if (matches(event)) {
+          owed.add(event);
+        }
       }
-      assertThat(event).as("%s: event %d", name, delivered).isEqualTo(next);
-      delivered++;
     }
-    inFragment = response.getFragment();
-    assertThat(inFragment && !request.getFragment())
-        .as("%s: fragment without request", name)
-        .isFalse();
-    if (!inFragment) {
-      onProgress(response.getHeader().getRevision());
-    }
+    return owed;
   }
 
-  /** Returns whether the previous value may be missing: the hub reads large ones later from the history. */
-  private boolean mayBeCompacted(Event event) {
-    long revision = event.getKv().getModRevision();
-    return compactions.contains(revision)
-        || (event.getPrevKv().getValue().size() > FakeHistory.LARGE_BYTES
-            && compactions.stream().anyMatch(compacted -> compacted > revision));
+  private boolean matches(Event event) {
+    FilterType filter =
+        event.getType() == Event.EventType.DELETE ? FilterType.NODELETE : FilterType.NOPUT;
+    return RequestModel.contains(event.getKv().getKey(), request.getKey(), request.getRangeEnd())
+        && !request.getFiltersList().contains(filter);
   }
 
-  /** Checks that all events up to a reported revision have been received. */
-  void onProgress(long revision) {
-    assertThat(inFragment).as("%s: progress between two fragments", name).isFalse();
-    if (delivered > 0) {
-      long last = expected.get(delivered - 1).getKv().getModRevision();
-      assertThat(revision)
-          .as("%s: header revision covers the events", name)
-          .isGreaterThanOrEqualTo(last);
-    }
-    if (delivered < expected.size()) {
-      long nextRevision = expected.get(delivered).getKv().getModRevision();
-      assertThat(nextRevision)
-          .as("%s: missing event at or before reported revision %d", name, revision)
-          .isGreaterThan(revision);
-    }
-    reportedRevision = Math.max(reportedRevision, revision);
-  }
-
-  /** Checks at the end of the run that no event is missing, unless the watch was cancelled. */
-  void checkComplete() {
-    if (!isCanceled) {
-      assertThat(delivered).as("%s: number of events", name).isEqualTo(expected.size());
+  private void check(boolean condition, String problem, Object subject) {
+    if (!condition) {
+      throw new AssertionError(
+          "%s (%s) after revision %d: {%s} %s"
+              .formatted(name, request, reportedRevision, subject, problem));
     }
   }
 

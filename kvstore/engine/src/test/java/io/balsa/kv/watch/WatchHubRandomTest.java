@@ -3,6 +3,7 @@ package io.balsa.kv.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchCancelRequest;
 import io.balsa.kv.proto.WatchCreateRequest;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
@@ -236,6 +238,8 @@ class WatchHubRandomTest {
     }
 
     private void check(Client client, String clientName) {
+      Map<Long, List<Event>> history = new HashMap<>(Map.of(1L, List.of()));
+      store.history().forEach(revision -> history.put(revision.revision(), revision.events()));
       Map<Long, WatchChecker> checkers = new HashMap<>();
       for (WatchResponse response : client.sink.responses) {
         long id = response.getWatchId();
@@ -247,7 +251,14 @@ class WatchHubRandomTest {
         } else if (response.getCreated()) {
           WatchCreateRequest request = client.creates.get((int) id);
           String watchName = clientName + " watch " + id + " of " + request;
-          checkers.put(id, new WatchChecker(watchName, request, response, store));
+          checkers.put(
+              id,
+              new WatchChecker(
+                  watchName,
+                  request,
+                  response,
+                  history::get,
+                  event -> mayLackPrevKv(event, store.compactions())));
         } else {
           progressCount += response.getEventsCount() == 0 && !response.getCanceled() ? 1 : 0;
           Objects.requireNonNull(checkers.get(id), clientName).onResponse(response);
@@ -256,9 +267,20 @@ class WatchHubRandomTest {
       assertThat(checkers)
           .as("%s: every watch was created", clientName)
           .hasSize(client.creates.size());
-      checkers.values().forEach(WatchChecker::checkComplete);
+      checkers
+          .values()
+          .forEach(
+              checker -> assertThat(checker.owedThrough(history.size())).as(clientName).isEmpty());
       events += checkers.values().stream().mapToInt(WatchChecker::delivered).sum();
       compacted += checkers.values().stream().filter(WatchChecker::compacted).count();
     }
+  }
+
+  /** The hub reads large previous values later from the history. */
+  private static boolean mayLackPrevKv(Event event, Set<Long> compactions) {
+    long revision = event.getKv().getModRevision();
+    return compactions.contains(revision)
+        || (event.getPrevKv().getValue().size() > FakeHistory.LARGE_BYTES
+            && compactions.stream().anyMatch(compacted -> compacted > revision));
   }
 }

@@ -1,0 +1,73 @@
+package io.balsa.kv.simulator.client;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.rpc.CallStatus;
+import io.grpc.Status;
+
+/** What a client may conclude from the status of a call. Stateless. */
+public final class Statuses {
+
+  /** A member that isn't ready sends the same text to etcd's Go client. */
+  static final CallStatus NOT_CONNECTED =
+      new CallStatus(Code.UNAVAILABLE, "there is no connection available");
+
+  static final CallStatus BROKEN = new CallStatus(Code.UNAVAILABLE, "connection reset");
+  static final CallStatus CANCELLED = new CallStatus(Code.CANCELLED, "cancelled by the client");
+  static final CallStatus DEADLINE =
+      new CallStatus(Code.DEADLINE_EXCEEDED, "the client's deadline has passed");
+
+  private Statuses() {}
+
+  public static boolean is(CallStatus status, KvError... errors) {
+    for (KvError error : errors) {
+      if (status.text().equals(error.text())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether a call that has failed with this status may have had an effect, or may have one later. */
+  public static boolean isOutcomeUnknown(Rpc rpc, CallStatus status) {
+    if (status.isOk() || isRefusal(status)) {
+      return false;
+    }
+    if (rpc == Rpc.LOCK || rpc == Rpc.CAMPAIGN) {
+      return true; // They write a key before they wait.
+    }
+    // The Java client concludes nothing from these errors, but the store promises that they have no
+    // effect.
+    if (is(
+        status,
+        KvError.NOT_PROPOSED,
+        KvError.NO_SPACE,
+        KvError.PREFIX_QUOTA_EXCEEDED,
+        KvError.TOO_MANY_REQUESTS,
+        KvError.TOO_MANY_LEASES,
+        KvError.STANDBY)) {
+      return false;
+    }
+    return StoreErrors.isOutcomeUnknown(
+        Status.fromCodeValue(status.code().number()).withDescription(status.text()).asException());
+  }
+
+  /** Returns whether no handler has received the call, and another member may serve it. */
+  static boolean isRefusal(CallStatus status) {
+    return status.equals(NOT_CONNECTED)
+        || status.text().startsWith("balsa: this member isn't ready")
+        || is(status, KvError.NO_LEADER, KvError.NOT_SUPPORTED_FOR_LEARNER);
+  }
+
+  static boolean needsOtherMember(CallStatus status) {
+    return status.code() == Code.UNAVAILABLE
+        || status.code() == Code.DEADLINE_EXCEEDED
+        || isRefusal(status);
+  }
+
+  static boolean needsLogin(CallStatus status) {
+    return is(status, KvError.INVALID_AUTH_TOKEN, KvError.AUTH_OLD_REVISION, KvError.USER_EMPTY);
+  }
+}

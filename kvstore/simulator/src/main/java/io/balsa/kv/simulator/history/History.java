@@ -1,0 +1,197 @@
+package io.balsa.kv.simulator.history;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.state.ApplyListener;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.RequestModel;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All revisions of a cluster, as they were first applied by any member. It is never compacted. A member that applies a
+ * revision differently fails the run.
+ */
+public final class History {
+
+  private static final String PROPERTY = "OneHistory";
+
+  private final World world;
+
+  /** Starts with revision 1, the empty store. */
+  private final List<Revision> revisions = new ArrayList<>(List.of(new Revision(List.of(), 0)));
+
+  /** The versions of each key by their revision. A tombstone has the version number 0. */
+  private final NavigableMap<ByteString, NavigableMap<Long, KeyValue>> versions =
+      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+
+  private final List<Listener> listeners = new ArrayList<>();
+  private long compacted = -1;
+
+  /** Receives each revision once, in order, when it is first applied. An exception fails the run. */
+  public interface Listener {
+    void onRevision(long revision, List<Event> events);
+  }
+
+  private record Revision(List<Event> events, long appliedNanos) {}
+
+  public History(World world) {
+    this.world = world;
+  }
+
+  public void addListener(Listener listener) {
+    listeners.add(listener);
+  }
+
+  /** Records and compares all that a member applies. Must be called before its node starts. */
+  public void follow(String member, KvStateMachine state) {
+    EventSource source = state.events();
+    // A crash may have come between a write and its notification.
+    compacted = Math.max(compacted, source.compactedRevision());
+    record(member, source, List.of());
+    state.addListener(
+        new ApplyListener() {
+          @Override
+          public void onApplied(List<RevisionEvents> applied, long revision) {
+            record(member, source, applied);
+          }
+
+          @Override
+          public void onCompacted(long revision) {
+            compacted = Math.max(compacted, revision);
+          }
+        });
+  }
+
+  private void record(String member, EventSource source, List<RevisionEvents> applied) {
+    try {
+      for (RevisionEvents next : applied) {
+        readThrough(next.revision() - 1, source);
+        if (next.revision() > revision()) {
+          append(next);
+        } else {
+          compare(member, next);
+        }
+      }
+      readThrough(source.currentRevision(), source);
+    } catch (StorageException damaged) {
+      throw damaged; // The member stops.
+    } catch (RuntimeException | AssertionError violation) {
+      world.fail(violation);
+    }
+  }
+
+  /** Listeners don't receive the events of large revisions. */
+  private void readThrough(long last, EventSource source) {
+    while (revision() < last) {
+      append(source.read(revision() + 1, KeyRange.ALL, false, 1, 1).revisions().get(0));
+    }
+  }
+
+  private void append(RevisionEvents next) {
+    long revision = next.revision();
+    if (revision != revision() + 1) {
+      throw new PropertyViolation(PROPERTY, "revision " + revision + " follows " + revision());
+    }
+    List<Event> events = next.events().stream().map(this::withPrevKv).toList();
+    for (Event event : events) {
+      versions
+          .computeIfAbsent(event.getKv().getKey(), key -> new TreeMap<>())
+          .put(revision, event.getKv());
+    }
+    revisions.add(new Revision(events, world.now()));
+    listeners.forEach(listener -> listener.onRevision(revision, events));
+  }
+
+  /** Derives the previous version, so that those of the members can be checked. */
+  private Event withPrevKv(Event event) {
+    KeyValue kv = event.getKv();
+    KeyValue previous = kv.getCreateRevision() > revision() ? null : get(kv.getKey(), revision());
+    return (previous == null
+            ? event.toBuilder().clearPrevKv()
+            : event.toBuilder().setPrevKv(previous))
+        .build();
+  }
+
+  private void compare(String member, RevisionEvents again) {
+    List<Event> first = events(again.revision());
+    boolean isEqual = first.size() == again.events().size();
+    for (int i = 0; isEqual && i < first.size(); i++) {
+      isEqual = first.get(i).getKv().equals(again.events().get(i).getKv());
+    }
+    if (!isEqual) {
+      throw new PropertyViolation(
+          PROPERTY,
+          member
+              + " has applied revision "
+              + again.revision()
+              + " as "
+              + MessageText.of(again.events())
+              + ", but it was "
+              + MessageText.of(first));
+    }
+  }
+
+  /** Returns the newest revision that any member has applied. */
+  public long revision() {
+    return revisions.size();
+  }
+
+  /** Returns the newest revision that any member has compacted; -1 if there is none. */
+  public long compacted() {
+    return compacted;
+  }
+
+  /** Returns the events of a revision, with their {@code prev_kv}. */
+  public List<Event> events(long revision) {
+    return revisions.get((int) revision - 1).events();
+  }
+
+  /** Returns the world's time at which a revision was first applied. */
+  public long appliedNanos(long revision) {
+    return revisions.get((int) revision - 1).appliedNanos();
+  }
+
+  /** Returns a key as it was at a revision; null if it didn't exist. */
+  public @Nullable KeyValue get(ByteString key, long revision) {
+    return at(versions.getOrDefault(key, Collections.emptyNavigableMap()), revision);
+  }
+
+  /** Returns the keys that existed at a revision, in order. The range is given as in a request. */
+  public List<KeyValue> range(ByteString key, ByteString end, long revision) {
+    List<KeyValue> found = new ArrayList<>();
+    for (NavigableMap<Long, KeyValue> ofKey : RequestModel.within(versions, key, end).values()) {
+      KeyValue kv = at(ofKey, revision);
+      if (kv != null) {
+        found.add(kv);
+      }
+    }
+    return found;
+  }
+
+  private static @Nullable KeyValue at(NavigableMap<Long, KeyValue> ofKey, long revision) {
+    Map.Entry<Long, KeyValue> entry = ofKey.floorEntry(revision);
+    return entry == null || entry.getValue().getVersion() == 0 ? null : entry.getValue();
+  }
+
+  /** Returns the history of a cluster that is restored from a backup at this revision. */
+  public History fork(long revision) {
+    History copy = new History(world);
+    for (long next = 2; next <= revision; next++) {
+      copy.append(new RevisionEvents(next, events(next)));
+    }
+    return copy;
+  }
+}
