@@ -1,0 +1,67 @@
+package io.balsa.kv.simulator;
+
+import io.balsa.kv.simulator.fault.AbsentMinority;
+import io.balsa.kv.simulator.operator.Caretaker;
+import io.balsa.kv.simulator.oracle.CopiesOracle;
+import io.balsa.kv.simulator.oracle.ExitOracle;
+import io.balsa.kv.simulator.fault.Faults;
+import io.balsa.kv.simulator.operator.ForcedCluster;
+import io.balsa.kv.simulator.oracle.LivenessOracle;
+import io.balsa.kv.simulator.oracle.MemberListOracle;
+import io.balsa.kv.simulator.operator.Operator;
+import io.balsa.kv.simulator.oracle.RevisionOracle;
+import io.balsa.kv.simulator.oracle.StateOracle;
+import java.util.function.Function;
+import java.util.List;
+import java.util.OptionalInt;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+/** The list of all workloads. Each seed enables some of them (swarm testing), and {@code --without} takes their names. */
+final class Workloads {
+  private static final List<Choice> ALL =
+      List.of(
+          // Oracles for all runs.
+          always("exits", ExitOracle::new),
+          always("member-lists", MemberListOracle::new),
+          always("copies", CopiesOracle::new),
+          always("states", StateOracle::new),
+          always("revisions", RevisionOracle::new),
+          always("liveness", LivenessOracle::new),
+          // Clients that exclude others.
+
+          // Clients.
+
+          // The environment.
+          always("caretaker", Caretaker::new),
+          sometimes("operator", 50, Operator::new),
+          sometimes("faults", 97, Faults::new),
+          sometimes("minority", 70, AbsentMinority::new),
+          sometimes("force-new-cluster", 5, ForcedCluster::new));
+
+  private record Choice(String name, OptionalInt percent, Function<StoreRun, Workload> factory, List<String> excluded) {
+    /** Turns off later workloads and faults in the runs that have this one. */
+    Choice excluding(String... names) {
+      return new Choice(name, percent, factory, List.of(names));
+    }
+  }
+
+  private Workloads() {}
+
+  /** Has no switch, so the shrinker keeps it. */
+  private static Choice always(String name, Function<StoreRun, Workload> factory) {
+    return new Choice(name, OptionalInt.empty(), factory, List.of());
+  }
+
+  private static Choice sometimes(String name, int percent, Function<StoreRun, Workload> factory) {
+    return new Choice(name, OptionalInt.of(percent), factory, List.of());
+  }
+
+  static void addTo(StoreRun run) {
+    for (Choice choice : ALL) {
+      if (choice.percent().isEmpty() || run.enables(choice.name(), choice.percent().getAsInt())) {
+        run.exclude(choice.excluded());
+        run.add(choice.factory().apply(run));
+      }
+    }
+  }
+}

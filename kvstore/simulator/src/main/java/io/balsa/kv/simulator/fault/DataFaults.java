@@ -1,0 +1,93 @@
+package io.balsa.kv.simulator.fault;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import io.balsa.kv.engine.Engine;
+import java.util.HashSet;
+import java.util.List;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.raft.model.NodeId;
+import java.util.function.Predicate;
+import java.util.Set;
+import io.balsa.kv.simulator.run.SimCluster;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.StoreRun;
+/** Damages and destroys the data of members, as long as a majority stays intact. */
+final class DataFaults implements MemberListener {
+  private final StoreRun run;
+  private final SimCluster cluster;
+  private final Dice dice;
+
+  /** A member refuses a third repair within ten minutes, so no machine is damaged more than twice. */
+  private final List<SimMember> damaged = new ArrayList<>();
+
+  private final Set<SimMember> copies = new HashSet<>();
+
+  DataFaults(StoreRun run, Dice dice) {
+    this.run = run;
+    this.cluster = run.cluster();
+    this.dice = dice;
+    run.machines().addListener(this);
+  }
+
+  List<Fault> kinds() {
+    return List.of(
+        new Fault("damaged-log", 12, victim -> damage(victim, SimMember::damageLog)),
+        new Fault("damaged-state", 15, victim -> damage(victim, SimMember::damageState)),
+        new Fault("damaged-block", 10, victim -> damage(victim, SimMember::damageStateBlock)),
+        new Fault("lost-disk", 15, this::loseDisk),
+        new Fault("damaged-copy", 20, this::startDamagedCopy));
+  }
+
+  private boolean tryImpair(SimMember victim) {
+    return victim.engine().isPresent() && cluster.ledger().tryImpair(cluster.id(victim).orElseThrow());
+  }
+
+  private void damage(SimMember victim, Predicate<SimMember> damage) {
+    if (Collections.frequency(damaged, victim) == 2 || !tryImpair(victim)) {
+      return;
+    }
+    NodeId id = cluster.id(victim).orElseThrow();
+    victim.crash();
+    if (!damage.test(victim)) {
+      cluster.ledger().onRecovered(id);
+      return;
+    }
+    damaged.add(victim);
+    if (dice.random().nextBoolean()) {
+      victim.disk().beforeChange(dice.random().nextInt(1, 40), victim::losePower);
+    }
+  }
+
+  /** The machine starts again with its old flags and an empty disk, as a pod does that has lost its volume. */
+  private void loseDisk(SimMember victim) {
+    if (!tryImpair(victim)) {
+      return;
+    }
+    // A majority of empty founders can't know of their cluster, and would bootstrap another one.
+    if (cluster.founders().size() == 1 || !damaged.isEmpty()) {
+      cluster.supervise(victim, () -> cluster.joinFlags(victim));
+    }
+    damaged.add(victim);
+    victim.wipe();
+  }
+
+  /** Someone tries a damaged backup on another host, which reaches the cluster. */
+  private void startDamagedCopy(SimMember original) {
+    if (!original.isReady() || copies.size() == 2) {
+      return;
+    }
+    SimMember copy = run.machines().create(original.name() + "-copy" + copies.size());
+    copies.add(copy);
+    copy.copyDiskFrom(original);
+    if (copy.damageState()) {
+      copy.start(List.of("--name=" + original.name(), "--initial-cluster-state=existing"));
+    }
+  }
+
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    run.check(!copies.contains(process.member()), "CopyNeverJoins", "the damaged backup on %s has become member %s", process, engine.context().self());
+  }
+}

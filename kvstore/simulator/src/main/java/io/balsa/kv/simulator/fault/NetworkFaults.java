@@ -1,0 +1,47 @@
+package io.balsa.kv.simulator.fault;
+
+import java.util.Collections;
+import io.balsa.raft.testkit.world.Link;
+import io.balsa.raft.testkit.world.LinkSets;
+import java.util.List;
+import io.balsa.kv.simulator.run.SimCluster;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.raft.testkit.world.SimNetwork;
+import io.balsa.kv.simulator.run.StoreRun;
+/** Cuts and slows the links between members. Clients still reach both sides. */
+final class NetworkFaults {
+  private final SimCluster cluster;
+  private final SimNetwork network;
+  private final Dice dice;
+
+  NetworkFaults(StoreRun run, Dice dice) {
+    this.cluster = run.cluster();
+    this.network = run.machines().network();
+    this.dice = dice;
+  }
+
+  List<Fault> kinds() {
+    return List.of(
+        new Fault("isolation", 50, victim -> cut(LinkSets.Shape.ISOLATED, victim)),
+        new Fault("partition", 50, victim -> cut(dice.oneOf(List.of(LinkSets.Shape.values())), victim)),
+        new Fault("slow-links", 25, this::slowDown));
+  }
+
+  private void cut(LinkSets.Shape shape, SimMember victim) {
+    network.cut(links(shape, victim), dice.nanos());
+  }
+
+  private void slowDown(SimMember victim) {
+    long nanos = dice.nanos();
+    for (Link link : links(LinkSets.Shape.ONE_WAY_CUT, victim)) {
+      network.slowDown(link, 2_000L << dice.random().nextInt(6), nanos);
+      network.delay(link, dice.nanos() / 8, nanos);
+    }
+  }
+
+  private List<Link> links(LinkSets.Shape shape, SimMember victim) {
+    List<SimMember> members = dice.shuffled(cluster.members());
+    Collections.swap(members, 0, members.indexOf(victim));
+    return shape.links(members.stream().map(SimMember::name).toList(), dice.random());
+  }
+}

@@ -1,0 +1,61 @@
+package io.balsa.kv.simulator.operator;
+
+import java.util.List;
+import io.balsa.kv.simulator.run.MemberLedger;
+import java.util.Optional;
+import io.balsa.kv.simulator.run.SimCluster;
+import io.balsa.kv.simulator.member.SimMember;
+import java.util.SplittableRandom;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+/** After all other checks, destroys all members but one, and recovers with {@code --force-new-cluster}. */
+public final class ForcedCluster implements Workload {
+  private final StoreRun run;
+  private final SimCluster cluster;
+  private final SplittableRandom random;
+
+  public ForcedCluster(StoreRun run) {
+    this.run = run;
+    this.cluster = run.cluster();
+    this.random = run.world().random("forced cluster");
+  }
+
+  /** The survivor is the leader, because the other oracles assume that no committed entry is lost. */
+  @Override
+  public void check() {
+    MemberLedger ledger = cluster.ledger();
+    if (ledger.committed().members().stream().noneMatch(ledger::isImpaired)) {
+      cluster.leader().ifPresent(this::recoverFrom);
+    }
+  }
+
+  private void recoverFrom(SimMember survivor) {
+    Caretaker caretaker = run.get(Caretaker.class);
+    for (SimMember other : cluster.members()) {
+      if (!other.equals(survivor)) {
+        var unused = cluster.id(other).map(cluster.ledger()::tryRequestRemoval);
+        caretaker.moving.add(other);
+        caretaker.wipe(other);
+      }
+    }
+    List<String> flags = List.of("--force-new-cluster", "--initial-cluster-state=existing");
+    cluster.supervise(survivor, () -> flags);
+    survivor.losePower();
+    survivor.disk().beforeChange(random.nextInt(1, 30), survivor::losePower);
+    awaitReady(survivor);
+    survivor.disk().heal();
+
+    // The flag stays in the unit file, and must not remove the next member too.
+    SimMember added = cluster.newMachine();
+    if (new MemberCalls(run, "operator").add(added, false)) {
+      awaitReady(added);
+      survivor.losePower();
+      awaitReady(survivor);
+      run.reach("force-new-cluster");
+    }
+  }
+
+  private void awaitReady(SimMember member) {
+    run.awaitNone(() -> member.isReady() ? Optional.empty() : Optional.of(member + " isn't ready"));
+  }
+}

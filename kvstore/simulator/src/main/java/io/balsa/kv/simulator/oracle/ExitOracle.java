@@ -1,0 +1,47 @@
+package io.balsa.kv.simulator.oracle;
+
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.kv.simulator.member.Exit;
+import java.util.HashMap;
+import java.util.Map;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.simulator.run.MemberLedger;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import java.util.Optional;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+/** No member stops, refuses to start, or calls itself removed without a cause. */
+public final class ExitOracle implements Workload, MemberListener {
+  private final StoreRun run;
+  private final Map<SimMember, Long> diskErrorsAtLastExit = new HashMap<>();
+
+  public ExitOracle(StoreRun run) {
+    this.run = run;
+    run.cluster().addListener(this);
+  }
+
+  @Override
+  public void onExited(MemberProcess process, Exit exit) {
+    SimMember member = process.member();
+    MemberLedger ledger = run.cluster().ledger();
+    Optional<MemberId> id = member.identity().map(MemberIdentity::member);
+    boolean hasDiskFailed = member.disk().errors() > diskErrorsAtLastExit.getOrDefault(member, 0L);
+    diskErrorsAtLastExit.put(member, member.disk().errors());
+    Throwable cause = exit.cause();
+    boolean reportsDamage = cause != null && DataCorruptionException.findIn(cause).isPresent();
+    // A machine without an identity has nothing to lose, and liveness demands that it joins in the end.
+    boolean hasCause =
+        id.isEmpty() || switch (exit.reason()) {
+          case STOPPED, CRASHED -> true;
+          case REMOVED -> !ledger.committed().contains(id.get().toNodeId());
+          case REFUSED, FAILED -> ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
+        };
+    if (!hasCause) {
+      run.violation("NoExitWithoutCause", "%s exits as %s: %s\n%s", member, exit.reason(), exit.message(), run.cluster()).initCause(cause);
+    }
+    run.reach("exit-" + exit.reason());
+  }
+}
