@@ -1,12 +1,13 @@
 package io.balsa.kv.simulator;
 
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import io.balsa.raft.testkit.simulator.RunScope;
-import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.raft.testkit.world.World;
+
 /** Runs whole members of the store with the workloads, faults and oracles that a seed chooses. */
 public final class StoreSimulator {
   private StoreSimulator() {}
@@ -32,7 +33,14 @@ public final class StoreSimulator {
       }
       try (world) {
         run(world, RunScope.FULL);
-        System.out.println("seed " + seed + " passed: " + world.events() + " events in " + world.now() / World.SECOND + " s");
+        System.out.println(
+            "seed "
+                + seed
+                + " passed: "
+                + world.events()
+                + " events in "
+                + world.now() / World.SECOND
+                + " s");
       } catch (RuntimeException | Error e) {
         System.out.println("seed " + seed + " FAILED with " + world.switches().enabled());
         e.printStackTrace(System.out);

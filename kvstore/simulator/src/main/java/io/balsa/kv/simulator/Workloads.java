@@ -1,21 +1,22 @@
 package io.balsa.kv.simulator;
 
 import io.balsa.kv.simulator.fault.AbsentMinority;
+import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.operator.Caretaker;
+import io.balsa.kv.simulator.operator.ForcedCluster;
+import io.balsa.kv.simulator.operator.Operator;
 import io.balsa.kv.simulator.oracle.CopiesOracle;
 import io.balsa.kv.simulator.oracle.ExitOracle;
-import io.balsa.kv.simulator.fault.Faults;
-import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.oracle.LivenessOracle;
 import io.balsa.kv.simulator.oracle.MemberListOracle;
-import io.balsa.kv.simulator.operator.Operator;
 import io.balsa.kv.simulator.oracle.RevisionOracle;
 import io.balsa.kv.simulator.oracle.StateOracle;
-import java.util.function.Function;
-import java.util.List;
-import java.util.OptionalInt;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.function.Function;
+
 /** The list of all workloads. Each seed enables some of them (swarm testing), and {@code --without} takes their names. */
 final class Workloads {
   private static final List<Choice> ALL =
@@ -38,7 +39,11 @@ final class Workloads {
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new));
 
-  private record Choice(String name, OptionalInt percent, Function<StoreRun, Workload> factory, List<String> excluded) {
+  record Choice(
+      String name,
+      OptionalInt percent,
+      Function<StoreRun, Workload> factory,
+      List<String> excluded) {
     /** Turns off later workloads and faults in the runs that have this one. */
     Choice excluding(String... names) {
       return new Choice(name, percent, factory, List.of(names));

@@ -1,15 +1,17 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.ArrayList;
 import static io.balsa.raft.testkit.world.World.FOREVER;
-import io.balsa.raft.testkit.world.LinkSets;
-import java.util.List;
-import io.balsa.raft.model.NodeId;
+
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.SimCluster;
-import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.testkit.world.LinkSets;
+import java.util.ArrayList;
+import java.util.List;
+
 /** Keeps as many members down or cut off in {@link Phase#MAJORITY} as the cluster can spare. */
 public final class AbsentMinority implements Workload {
   private final StoreRun run;
@@ -27,7 +29,8 @@ public final class AbsentMinority implements Workload {
   @Override
   public void onPhase(Phase phase) {
     if (phase == Phase.MAJORITY) {
-      dice.shuffled(cluster.members()).forEach(member -> cluster.id(member).ifPresent(id -> tryToSpare(member, id)));
+      dice.shuffled(cluster.members())
+          .forEach(member -> cluster.id(member).ifPresent(id -> tryToSpare(member, id)));
       cluster.setAbsent(absent);
       releaseWhenNeeded();
     } else if (phase == Phase.HEALED) {

@@ -1,18 +1,19 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import io.balsa.kv.engine.Engine;
-import java.util.HashSet;
-import java.util.List;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.raft.model.NodeId;
-import java.util.function.Predicate;
-import java.util.Set;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
 /** Damages and destroys the data of members, as long as a majority stays intact. */
 final class DataFaults implements MemberListener {
   private final StoreRun run;
@@ -41,7 +42,8 @@ final class DataFaults implements MemberListener {
   }
 
   private boolean tryImpair(SimMember victim) {
-    return victim.engine().isPresent() && cluster.ledger().tryImpair(cluster.id(victim).orElseThrow());
+    return victim.engine().isPresent()
+        && cluster.ledger().tryImpair(cluster.id(victim).orElseThrow());
   }
 
   private void damage(SimMember victim, Predicate<SimMember> damage) {
@@ -88,6 +90,11 @@ final class DataFaults implements MemberListener {
 
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
-    run.check(!copies.contains(process.member()), "CopyNeverJoins", "the damaged backup on %s has become member %s", process, engine.context().self());
+    run.check(
+        !copies.contains(process.member()),
+        "CopyNeverJoins",
+        "the damaged backup on %s has become member %s",
+        process,
+        engine.context().self());
   }
 }

@@ -1,11 +1,12 @@
 package io.balsa.kv.simulator.fault;
 
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.StoreRun;
 import java.util.ArrayList;
 import java.util.List;
-import io.balsa.kv.simulator.run.Phase;
-import io.balsa.kv.simulator.member.SimMember;
 import java.util.SplittableRandom;
-import io.balsa.kv.simulator.run.StoreRun;
+
 /** Chooses the victims and durations of faults. */
 record Dice(StoreRun run, SplittableRandom random) {
   /** Prefers the leader. */
@@ -31,7 +32,9 @@ record Dice(StoreRun run, SplittableRandom random) {
 
   /** Runs a further step of a fault, unless the faults have ended by then. */
   void after(long nanos, Runnable step) {
-    run.after(nanos, () -> {
+    run.after(
+        nanos,
+        () -> {
           if (run.phase() == Phase.FAULTS) {
             step.run();
           }

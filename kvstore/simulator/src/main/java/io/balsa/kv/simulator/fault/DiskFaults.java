@@ -1,9 +1,10 @@
 package io.balsa.kv.simulator.fault;
 
+import io.balsa.kv.simulator.member.SimMember;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import io.balsa.kv.simulator.member.SimMember;
+
 /** Makes disks slow, full or briefly unusable. They lose nothing that was flushed. */
 final class DiskFaults {
   private final Dice dice;
@@ -18,7 +19,8 @@ final class DiskFaults {
         new Fault("slow-disk", 20, this::slowDown),
         new Fault("stalled-disk", 25, victim -> victim.disk().stall(dice.nanos())),
         new Fault("full-disk", 25, victim -> victim.disk().fill(dice.nanos())),
-        new Fault("disk-error", 20, victim -> victim.disk().failCall(dice.random().nextInt(1, 60))));
+        new Fault(
+            "disk-error", 20, victim -> victim.disk().failCall(dice.random().nextInt(1, 60))));
   }
 
   private void slowDown(SimMember victim) {

@@ -1,7 +1,8 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.function.Consumer;
 import io.balsa.kv.simulator.member.SimMember;
+import java.util.function.Consumer;
+
 /**
  * A kind of fault.
  *

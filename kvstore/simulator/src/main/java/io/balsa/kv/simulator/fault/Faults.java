@@ -1,12 +1,14 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.List;
 import static io.balsa.raft.testkit.world.World.MILLI;
-import io.balsa.kv.simulator.run.Phase;
+
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
-import java.util.stream.Stream;
 import io.balsa.kv.simulator.run.Workload;
+import java.util.List;
+import java.util.stream.Stream;
+
 /** Injects the faults that the seed has enabled, at random times and after administrative changes. */
 public final class Faults implements Workload {
   private final StoreRun run;
@@ -22,16 +24,15 @@ public final class Faults implements Workload {
     this.processes = new ProcessFaults(run.cluster(), dice);
     this.disks = new DiskFaults(dice);
     this.enabled =
-        Stream.of(processes.kinds(), disks.kinds(), new NetworkFaults(run, dice).kinds(), new DataFaults(run, dice).kinds())
+        Stream.of(
+                processes.kinds(),
+                disks.kinds(),
+                new NetworkFaults(run, dice).kinds(),
+                new DataFaults(run, dice).kinds())
             .flatMap(List::stream)
             .filter(fault -> run.enables(fault.name(), fault.percent()))
             .toList();
     this.pauseNanosMax = run.electionNanos() << dice.random().nextInt(1, 4);
-  }
-
-  @Override
-  public List<String> flags() {
-    return run.enables("slow-snapshots", 25) ? List.of("--balsa-snapshot-bytes-per-second=65536") : List.of();
   }
 
   @Override

@@ -1,13 +1,14 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.Collections;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.SimCluster;
+import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
-import java.util.List;
-import io.balsa.kv.simulator.run.SimCluster;
-import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.raft.testkit.world.SimNetwork;
-import io.balsa.kv.simulator.run.StoreRun;
+import java.util.Collections;
+import java.util.List;
+
 /** Cuts and slows the links between members. Clients still reach both sides. */
 final class NetworkFaults {
   private final SimCluster cluster;
@@ -23,7 +24,8 @@ final class NetworkFaults {
   List<Fault> kinds() {
     return List.of(
         new Fault("isolation", 50, victim -> cut(LinkSets.Shape.ISOLATED, victim)),
-        new Fault("partition", 50, victim -> cut(dice.oneOf(List.of(LinkSets.Shape.values())), victim)),
+        new Fault(
+            "partition", 50, victim -> cut(dice.oneOf(List.of(LinkSets.Shape.values())), victim)),
         new Fault("slow-links", 25, this::slowDown));
   }
 

@@ -1,12 +1,13 @@
 package io.balsa.kv.simulator.fault;
 
-import java.util.function.Consumer;
-import java.util.List;
 import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.raft.testkit.world.SimProcess;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
 /** Ends and pauses processes, and disturbs their clocks. */
 final class ProcessFaults {
   private static final long DRIFT_PPM_MAX = 200_000;
@@ -32,17 +33,29 @@ final class ProcessFaults {
         new Fault("crash-in-start", 25, this::crashInStart),
         new Fault("stop", 35, this::stop),
         ofProcess("pause", 35, process -> process.pause(dice.nanos())),
-        ofProcess("stalled-lane", 50, process -> process.stall(dice.oneOf(process.laneNames()), dice.nanos())),
+        ofProcess(
+            "stalled-lane",
+            50,
+            process -> process.stall(dice.oneOf(process.laneNames()), dice.nanos())),
         ofProcess("stalled-apply", 35, process -> process.stall("balsa-apply", dice.nanos())),
-        ofProcess("wall-clock", 15, process -> process.jumpWallClock(random.nextLong(-HOUR_MILLIS, HOUR_MILLIS))),
-        ofProcess("clock-drift", 25, process -> {
+        ofProcess(
+            "slow-snapshots", 20, process -> process.stall("balsa-transfer", 4 * dice.nanos())),
+        ofProcess(
+            "wall-clock",
+            15,
+            process -> process.jumpWallClock(random.nextLong(-HOUR_MILLIS, HOUR_MILLIS))),
+        ofProcess(
+            "clock-drift",
+            25,
+            process -> {
               process.setClockDrift(random.nextLong(-DRIFT_PPM_MAX, DRIFT_PPM_MAX));
               process.jumpClock(random.nextBoolean() ? dice.nanos() : 0);
             }));
   }
 
   private static Fault ofProcess(String name, int percent, Consumer<SimProcess> strike) {
-    return new Fault(name, percent, victim -> victim.process().map(MemberProcess::runtime).ifPresent(strike));
+    return new Fault(
+        name, percent, victim -> victim.process().map(MemberProcess::runtime).ifPresent(strike));
   }
 
   private void crash(SimMember victim) {

@@ -1,21 +1,22 @@
 package io.balsa.kv.simulator.operator;
 
-import java.util.Collections;
-import io.balsa.kv.simulator.member.Exit;
-import java.util.HashSet;
-import java.util.Map;
 import io.balsa.kv.members.MemberList;
+import io.balsa.kv.simulator.member.Exit;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.raft.model.NodeId;
-import java.util.Optional;
-import io.balsa.kv.simulator.run.Phase;
-import java.util.Set;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
-import java.util.SplittableRandom;
+import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.NodeId;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+
 /**
  * Keeps the machines in line with the member list: starts added members, and does what the last message of a member
  * advises. It deletes the data of a member that calls itself removed, and replaces one that has lost its disk.
@@ -41,7 +42,10 @@ public final class Caretaker implements Workload, MemberListener {
   @Override
   public void start() {
     run.every(run.electionNanos() / 2, this::tend);
-    cluster.ledger().onChange(previous -> {
+    cluster
+        .ledger()
+        .onChange(
+            previous -> {
               if (previous.isJoint()) {
                 run.onAdminChange();
               }
@@ -77,7 +81,10 @@ public final class Caretaker implements Workload, MemberListener {
   private boolean knowsAnyMember(SimMember machine) {
     Map<NodeId, String> current = cluster.ledger().committed().endpoints();
     return SimCluster.status(machine)
-        .filter(status -> !Collections.disjoint(status.membership().endpoints().entrySet(), current.entrySet()))
+        .filter(
+            status ->
+                !Collections.disjoint(
+                    status.membership().endpoints().entrySet(), current.entrySet()))
         .isPresent();
   }
 
@@ -113,7 +120,8 @@ public final class Caretaker implements Workload, MemberListener {
       return Optional.of("a member can't be replaced or moved");
     }
     return run.machines().all().stream()
-        .filter(machine -> isMissing(machine) || (run.phase() != Phase.MAJORITY && isSurplus(machine)))
+        .filter(
+            machine -> isMissing(machine) || (run.phase() != Phase.MAJORITY && isSurplus(machine)))
         .map(machine -> machine + " doesn't follow the member list")
         .findFirst();
   }

@@ -1,13 +1,14 @@
 package io.balsa.kv.simulator.operator;
 
-import java.util.List;
-import io.balsa.kv.simulator.run.MemberLedger;
-import java.util.Optional;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
-import java.util.SplittableRandom;
+import io.balsa.kv.simulator.run.MemberLedger;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
 /** After all other checks, destroys all members but one, and recovers with {@code --force-new-cluster}. */
 public final class ForcedCluster implements Workload {
   private final StoreRun run;

@@ -1,22 +1,23 @@
 package io.balsa.kv.simulator.operator;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import java.time.Duration;
+import com.google.protobuf.Message;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.members.MemberList;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddRequest;
-import io.balsa.kv.members.MemberList;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.proto.MemberUpdateRequest;
-import com.google.protobuf.Message;
 import io.balsa.kv.proto.MoveLeaderRequest;
-import io.balsa.raft.model.NodeId;
 import io.balsa.kv.simulator.client.Reply;
-import io.balsa.kv.call.Rpc;
 import io.balsa.kv.simulator.client.SimClient;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.raft.model.NodeId;
+import java.time.Duration;
+
 /** The commands of {@code etcdctl member}. Each blocks, and returns whether it has certainly succeeded. */
 final class MemberCalls {
   private final StoreRun run;
@@ -31,17 +32,24 @@ final class MemberCalls {
 
   @CanIgnoreReturnValue
   boolean add(SimMember machine, boolean isLearner) {
-    return call(Rpc.MEMBER_ADD, MemberAddRequest.newBuilder().addPeerURLs(machine.peerUrl()).setIsLearner(isLearner)).isOk();
+    return call(
+            Rpc.MEMBER_ADD,
+            MemberAddRequest.newBuilder().addPeerURLs(machine.peerUrl()).setIsLearner(isLearner))
+        .isOk();
   }
 
   @CanIgnoreReturnValue
   boolean promote(Member learner) {
-    return call(Rpc.MEMBER_PROMOTE, MemberPromoteRequest.newBuilder().setID(learner.getID())).isOk();
+    return call(Rpc.MEMBER_PROMOTE, MemberPromoteRequest.newBuilder().setID(learner.getID()))
+        .isOk();
   }
 
   @CanIgnoreReturnValue
   boolean update(Member member, SimMember machine) {
-    return call(Rpc.MEMBER_UPDATE, MemberUpdateRequest.newBuilder().setID(member.getID()).addPeerURLs(machine.peerUrl())).isOk();
+    return call(
+            Rpc.MEMBER_UPDATE,
+            MemberUpdateRequest.newBuilder().setID(member.getID()).addPeerURLs(machine.peerUrl()))
+        .isOk();
   }
 
   @CanIgnoreReturnValue
@@ -50,7 +58,8 @@ final class MemberCalls {
     if (!cluster.ledger().tryRequestRemoval(node)) {
       return false;
     }
-    Reply<?> reply = call(Rpc.MEMBER_REMOVE, MemberRemoveRequest.newBuilder().setID(member.getID()));
+    Reply<?> reply =
+        call(Rpc.MEMBER_REMOVE, MemberRemoveRequest.newBuilder().setID(member.getID()));
     if (!reply.isOk() && !reply.isOutcomeUnknown()) {
       cluster.ledger().onRemovalRefused(node);
     }
@@ -59,7 +68,8 @@ final class MemberCalls {
 
   void moveLeader(SimMember leader, Member target) {
     SimClient pinned = cluster.clients().create(client.name()).pin(leader);
-    var unused = call(pinned, Rpc.MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target.getID()));
+    var unused =
+        call(pinned, Rpc.MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target.getID()));
   }
 
   private Reply<?> call(Rpc rpc, Message.Builder request) {
@@ -69,7 +79,8 @@ final class MemberCalls {
 
   /** Gives up early, so that a change is often still in flight when the next one begins. */
   private Reply<?> call(SimClient caller, Rpc rpc, Message.Builder request) {
-    Reply<?> reply = run.await(caller.call(rpc, request.build(), Duration.ofNanos(3 * run.electionNanos())));
+    Reply<?> reply =
+        run.await(caller.call(rpc, request.build(), Duration.ofNanos(3 * run.electionNanos())));
     run.world().trace().note(caller.name(), reply::toString);
     if (reply.isOk()) {
       run.reach(rpc.name());

@@ -1,19 +1,21 @@
 package io.balsa.kv.simulator.operator;
 
-import java.util.ArrayList;
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import static io.balsa.raft.testkit.world.World.FOREVER;
-import java.util.List;
-import io.balsa.kv.proto.Member;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.members.MemberList;
-import io.balsa.raft.model.NodeId;
-import java.util.Optional;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.SimCluster;
-import io.balsa.kv.simulator.member.SimMember;
-import java.util.SplittableRandom;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
 /** Changes the members while the faults last. It is hasty, and relies on the cluster to refuse what is dangerous. */
 public final class Operator implements Workload {
   private static final int MEMBERS_MAX = 5;
@@ -37,7 +39,9 @@ public final class Operator implements Workload {
     offer("remove-member", () -> remove(anyMember()));
     offer("replace-members", this::replaceAll);
     offer("move-member", this::moveToNewMachine);
-    offer("move-leader", () -> cluster.leader().ifPresent(leader -> calls.moveLeader(leader, anyMember())));
+    offer(
+        "move-leader",
+        () -> cluster.leader().ifPresent(leader -> calls.moveLeader(leader, anyMember())));
   }
 
   private void offer(String name, Runnable task) {
@@ -61,7 +65,12 @@ public final class Operator implements Workload {
   }
 
   private void work() {
-    var unused = run.world().await(() -> cluster.members().stream().anyMatch(SimMember::isReady) && !listed().isEmpty(), FOREVER);
+    var unused =
+        run.world()
+            .await(
+                () ->
+                    cluster.members().stream().anyMatch(SimMember::isReady) && !listed().isEmpty(),
+                FOREVER);
     growLikeKubeadm();
     while (isOnDuty() && !tasks.isEmpty()) {
       tasks.get(random.nextInt(tasks.size())).run();
@@ -73,7 +82,9 @@ public final class Operator implements Workload {
   /** Adds one learner at a time, and repeats its promotion until it has caught up. Older versions add voters. */
   private void growLikeKubeadm() {
     boolean usesLearners = random.nextBoolean();
-    while (isOnDuty() && cluster.ledger().committed().voters().size() < 3 && run.enables("grow", 85)) {
+    while (isOnDuty()
+        && cluster.ledger().committed().voters().size() < 3
+        && run.enables("grow", 85)) {
       if (cluster.ledger().committed().learners().isEmpty()) {
         add(usesLearners);
       }
@@ -134,7 +145,9 @@ public final class Operator implements Workload {
     cluster.retire(from);
     to.copyDiskFrom(from);
     from.wipe();
-    cluster.supervise(to, () -> cluster.joinFlags(to)).startAfter(random.nextLong(run.electionNanos()));
+    cluster
+        .supervise(to, () -> cluster.joinFlags(to))
+        .startAfter(random.nextLong(run.electionNanos()));
     boolean isCertain = true;
     while (cluster.ledger().committed().contains(node) && !calls.update(member, to)) {
       isCertain = false;
@@ -157,7 +170,9 @@ public final class Operator implements Workload {
   }
 
   private Optional<SimMember> machineOf(Member member) {
-    return cluster.members().stream().filter(machine -> member.getPeerURLsList().contains(machine.peerUrl())).findFirst();
+    return cluster.members().stream()
+        .filter(machine -> member.getPeerURLsList().contains(machine.peerUrl()))
+        .findFirst();
   }
 
   private boolean isOnDuty() {

@@ -1,20 +1,21 @@
 package io.balsa.kv.simulator.oracle;
 
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.simulator.run.MemberLedger;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import io.balsa.kv.simulator.run.MemberLedger;
-import io.balsa.kv.simulator.member.MemberListener;
-import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
 import java.util.Set;
-import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.kv.simulator.run.Workload;
+
 /** Acknowledged writes are on a majority of the listed voters, as decision 8 defines it, and no intact member is lost. */
 public final class CopiesOracle implements Workload, MemberListener {
   private static final String PROPERTY = "WritesOnMajority";
@@ -35,10 +36,20 @@ public final class CopiesOracle implements Workload, MemberListener {
   private void countCopies() {
     long index = run.cluster().ledger().commitIndex();
     Set<NodeId> voters = ledger.committed().voters();
-    long copies = voters.stream()
-            .filter(voter -> ledger.isImpaired(voter) || ledger.status(voter).map(NodeStatus::persistedIndex).orElse(0L) >= index)
+    long copies =
+        voters.stream()
+            .filter(
+                voter ->
+                    ledger.isImpaired(voter)
+                        || ledger.status(voter).map(NodeStatus::persistedIndex).orElse(0L) >= index)
             .count();
-    run.check(index == 0 || copies >= majorityOf(voters.size()), PROPERTY, "entry %d is committed, but only %d voters have it\n%s", index, copies, run.cluster());
+    run.check(
+        index == 0 || copies >= majorityOf(voters.size()),
+        PROPERTY,
+        "entry %d is committed, but only %d voters have it\n%s",
+        index,
+        copies,
+        run.cluster());
   }
 
   private void onChange(Membership before) {
@@ -49,7 +60,12 @@ public final class CopiesOracle implements Workload, MemberListener {
         continue;
       }
       if (!ledger.isRemovalRequested(node)) {
-        run.check(ledger.isImpaired(node), "NoRemovalWithoutCause", "%s is intact, and no request has asked for its removal\n%s", node, run.cluster());
+        run.check(
+            ledger.isImpaired(node),
+            "NoRemovalWithoutCause",
+            "%s is intact, and no request has asked for its removal\n%s",
+            node,
+            run.cluster());
         run.reach("self-repair");
       }
       if (before.voters().contains(node)) {
@@ -61,8 +77,16 @@ public final class CopiesOracle implements Workload, MemberListener {
   /** Adding a pending voter is always allowed, because it takes no copy away. */
   private void checkQuorumAfterRemoval(Membership before, Membership after) {
     long voters = after.voters().size();
-    long listed = voters + after.promotable().stream().filter(before.promotable()::contains).count();
-    run.check(majorityOf(voters) >= majorityOf(listed), PROPERTY, "after a removal, writes need only %d of %d listed voters: from %s to %s", majorityOf(voters), listed, before, after);
+    long listed =
+        voters + after.promotable().stream().filter(before.promotable()::contains).count();
+    run.check(
+        majorityOf(voters) >= majorityOf(listed),
+        PROPERTY,
+        "after a removal, writes need only %d of %d listed voters: from %s to %s",
+        majorityOf(voters),
+        listed,
+        before,
+        after);
   }
 
   private static long majorityOf(long voters) {
@@ -71,13 +95,21 @@ public final class CopiesOracle implements Workload, MemberListener {
 
   @Override
   public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
-    run.cluster().id(process.member()).ifPresent(id -> applied.merge(id, through.index(), Math::max));
+    run.cluster()
+        .id(process.member())
+        .ifPresent(id -> applied.merge(id, through.index(), Math::max));
   }
 
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     NodeStatus node = engine.context().node().status();
     long before = applied.getOrDefault(node.self(), 0L);
-    run.check(node.lastIndex() >= before || ledger.isImpaired(node.self()), PROPERTY, "%s had applied entry %d, but its log now ends at %d", process, before, node.lastIndex());
+    run.check(
+        node.lastIndex() >= before || ledger.isImpaired(node.self()),
+        PROPERTY,
+        "%s had applied entry %d, but its log now ends at %d",
+        process,
+        before,
+        node.lastIndex());
   }
 }

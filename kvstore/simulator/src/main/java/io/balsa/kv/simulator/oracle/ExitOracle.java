@@ -1,18 +1,19 @@
 package io.balsa.kv.simulator.oracle;
 
-import io.balsa.raft.model.DataCorruptionException;
-import io.balsa.kv.simulator.member.Exit;
-import java.util.HashMap;
-import java.util.Map;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.server.directory.MemberIdentity;
-import io.balsa.kv.simulator.run.MemberLedger;
+import io.balsa.kv.simulator.member.Exit;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
-import java.util.Optional;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.MemberLedger;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.DataCorruptionException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
 /** No member stops, refuses to start, or calls itself removed without a cause. */
 public final class ExitOracle implements Workload, MemberListener {
   private final StoreRun run;
@@ -32,15 +33,25 @@ public final class ExitOracle implements Workload, MemberListener {
     diskErrorsAtLastExit.put(member, member.disk().errors());
     Throwable cause = exit.cause();
     boolean reportsDamage = cause != null && DataCorruptionException.findIn(cause).isPresent();
-    // A machine without an identity has nothing to lose, and liveness demands that it joins in the end.
+    // A machine without an identity has nothing to lose, and liveness demands that it joins in the
+    // end.
     boolean hasCause =
-        id.isEmpty() || switch (exit.reason()) {
-          case STOPPED, CRASHED -> true;
-          case REMOVED -> !ledger.committed().contains(id.get().toNodeId());
-          case REFUSED, FAILED -> ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
-        };
+        id.isEmpty()
+            || switch (exit.reason()) {
+              case STOPPED, CRASHED -> true;
+              case REMOVED -> !ledger.committed().contains(id.get().toNodeId());
+              case REFUSED, FAILED ->
+                  ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
+            };
     if (!hasCause) {
-      run.violation("NoExitWithoutCause", "%s exits as %s: %s\n%s", member, exit.reason(), exit.message(), run.cluster()).initCause(cause);
+      run.violation(
+              "NoExitWithoutCause",
+              "%s exits as %s: %s\n%s",
+              member,
+              exit.reason(),
+              exit.message(),
+              run.cluster())
+          .initCause(cause);
     }
     run.reach("exit-" + exit.reason());
   }

@@ -1,32 +1,34 @@
 package io.balsa.kv.simulator.oracle;
 
-import com.google.protobuf.ByteString;
-import io.balsa.kv.rpc.CallStatus;
-import io.balsa.kv.api.KvError.Code;
-import io.balsa.kv.proto.DeleteRangeRequest;
-import java.time.Duration;
-import io.balsa.kv.engine.Engine;
-import java.util.HashMap;
-import io.balsa.kv.api.KvError;
-import java.util.List;
 import static io.balsa.raft.testkit.world.World.MILLI;
-import java.util.Map;
-import io.balsa.kv.request.MemberContext;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.MemberListRequest;
+import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.request.MemberContext;
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.simulator.client.Reply;
+import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
-import com.google.protobuf.Message;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.balsa.kv.simulator.run.Phase;
-import io.balsa.kv.proto.RangeRequest;
-import io.balsa.kv.simulator.client.Reply;
-import io.balsa.kv.call.Rpc;
-import io.balsa.kv.simulator.client.SimClient;
-import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Once a majority is healthy, each healthy member catches up and serves reads and writes. A probe calls each process from
  * its start on. Its calls have no deadline, so the member itself must end them.
@@ -37,7 +39,9 @@ public final class LivenessOracle implements Workload, MemberListener {
   /** A local read, a linearizable read, and a write that changes nothing. */
   private static final List<Map.Entry<Rpc, Message>> CALLS =
       List.of(
-          Map.entry(Rpc.RANGE, RangeRequest.newBuilder().setKey(MISSING_KEY).setSerializable(true).build()),
+          Map.entry(
+              Rpc.RANGE,
+              RangeRequest.newBuilder().setKey(MISSING_KEY).setSerializable(true).build()),
           Map.entry(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build()),
           Map.entry(Rpc.DELETE_RANGE, DeleteRangeRequest.newBuilder().setKey(MISSING_KEY).build()));
 
@@ -116,7 +120,12 @@ public final class LivenessOracle implements Workload, MemberListener {
     /** A refusal by a quota or a standby is a service too. */
     private void onReply(Reply<Message> reply) {
       last = reply.status();
-      boolean isServed = reply.isOk() || !(reply.isOutcomeUnknown() || reply.is(KvError.NOT_PROPOSED) || reply.is(KvError.TOO_MANY_REQUESTS) || last.code() == Code.UNAVAILABLE);
+      boolean isServed =
+          reply.isOk()
+              || !(reply.isOutcomeUnknown()
+                  || reply.is(KvError.NOT_PROPOSED)
+                  || reply.is(KvError.TOO_MANY_REQUESTS)
+                  || last.code() == Code.UNAVAILABLE);
       servedInARow = isServed ? servedInARow + 1 : 0;
       boolean isUrgent = isServed && phase != Phase.FAULTS && !hasPassed();
       run.after(isUrgent ? MILLI : run.electionNanos(), this::call);

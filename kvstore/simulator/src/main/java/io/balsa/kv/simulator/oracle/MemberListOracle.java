@@ -1,26 +1,27 @@
 package io.balsa.kv.simulator.oracle;
 
-import io.balsa.kv.simulator.client.CallOracle;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+import com.google.protobuf.Message;
+import io.balsa.kv.members.MemberList;
+import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.MemberAddResponse;
-import io.balsa.kv.model.MemberId;
-import io.balsa.kv.simulator.run.MemberLedger;
-import io.balsa.kv.members.MemberList;
 import io.balsa.kv.proto.MemberListRequest;
 import io.balsa.kv.proto.MemberListResponse;
 import io.balsa.kv.proto.MemberPromoteRequest;
 import io.balsa.kv.proto.MemberPromoteResponse;
 import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.proto.MemberRemoveResponse;
-import io.balsa.raft.model.Membership;
-import com.google.protobuf.Message;
-import java.util.Objects;
+import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
+import io.balsa.kv.simulator.run.MemberLedger;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.model.Membership;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
 /** Clients see only committed member lists, which are up to date unless they ask for less. A started voter has data. */
 public final class MemberListOracle implements Workload, CallOracle {
   private static final String PROPERTY = "TrueMemberList";
@@ -40,7 +41,11 @@ public final class MemberListOracle implements Workload, CallOracle {
     for (Member member : list.members()) {
       MemberId id = new MemberId(member.getID());
       boolean looksLikeACopy = MemberList.isStarted(member) && !ledger.isImpaired(id.toNodeId());
-      run.check(!looksLikeACopy || !list.isPendingVoter(id), PROPERTY, "%s is listed as a started voter, but counts towards no quorum", id);
+      run.check(
+          !looksLikeACopy || !list.isPendingVoter(id),
+          PROPERTY,
+          "%s is listed as a started voter, but counts towards no quorum",
+          id);
     }
   }
 
@@ -57,25 +62,46 @@ public final class MemberListOracle implements Workload, CallOracle {
       checkShown(call, list.getMembersList());
     } else if (response instanceof MemberAddResponse add) {
       checkShown(call, add.getMembersList());
-      run.check(wasAdded(new MemberId(add.getMember().getID())), PROPERTY, "%s has succeeded without an effect", call);
+      run.check(
+          wasAdded(new MemberId(add.getMember().getID())),
+          PROPERTY,
+          "%s has succeeded without an effect",
+          call);
     } else if (response instanceof MemberRemoveResponse remove) {
       checkShown(call, remove.getMembersList());
       MemberId id = new MemberId(((MemberRemoveRequest) call.request()).getID());
-      run.check(!ledger.committed().contains(id.toNodeId()), PROPERTY, "%s has succeeded, but %s is still a member", call, id);
+      run.check(
+          !ledger.committed().contains(id.toNodeId()),
+          PROPERTY,
+          "%s has succeeded, but %s is still a member",
+          call,
+          id);
     } else if (response instanceof MemberPromoteResponse promote) {
       checkShown(call, promote.getMembersList());
       MemberId id = new MemberId(((MemberPromoteRequest) call.request()).getID());
-      run.check(!ledger.list().isLearner(id), PROPERTY, "%s has succeeded, but %s is still a learner", call, id);
+      run.check(
+          !ledger.list().isLearner(id),
+          PROPERTY,
+          "%s has succeeded, but %s is still a learner",
+          call,
+          id);
     }
   }
 
   /** Ids are never reused, so a list is right if it omits no change before the call and shows none of the future. */
   private void checkShown(SimCall call, List<Member> members) {
     MemberList now = run.cluster().ledger().list();
-    MemberList before = Objects.requireNonNullElseGet(listAtRequest.remove(call), () -> new MemberList(Membership.NONE));
+    MemberList before =
+        Objects.requireNonNullElseGet(
+            listAtRequest.remove(call), () -> new MemberList(Membership.NONE));
     List<MemberId> shown = members.stream().map(member -> new MemberId(member.getID())).toList();
     for (MemberId id : shown) {
-      run.check(wasAdded(id) && !before.wasRemoved(id), PROPERTY, "%s shows %s, which is no member", call, id);
+      run.check(
+          wasAdded(id) && !before.wasRemoved(id),
+          PROPERTY,
+          "%s shows %s, which is no member",
+          call,
+          id);
     }
     for (Member member : before.members()) {
       MemberId id = new MemberId(member.getID());

@@ -1,19 +1,20 @@
 package io.balsa.kv.simulator.oracle;
 
-import io.balsa.kv.simulator.client.CallOracle;
-import java.util.HashMap;
-import java.util.Map;
 import com.google.protobuf.Message;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.kv.proto.TxnResponse;
-import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.simulator.run.Workload;
+import java.util.HashMap;
+import java.util.Map;
+
 /** No read shows a lower revision than its machine has shown before, even after a restart or a repair. */
 public final class RevisionOracle implements Workload, CallOracle {
   private final StoreRun run;
@@ -36,7 +37,13 @@ public final class RevisionOracle implements Workload, CallOracle {
   public void onSend(SimCall call, Message response) {
     long revision = header(response).getRevision();
     Long before = shownAtRequest.remove(call);
-    run.check(before == null || revision >= before, "RevisionNeverFalls", "%s shows revision %d after %d", call, revision, before);
+    run.check(
+        before == null || revision >= before,
+        "RevisionNeverFalls",
+        "%s shows revision %d after %d",
+        call,
+        revision,
+        before);
     shown.merge(call.member(), revision, Math::max);
   }
 

@@ -1,20 +1,21 @@
 package io.balsa.kv.simulator.oracle;
 
-import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.SimCluster;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import java.util.HashMap;
-import io.balsa.kv.state.KvStateMachine;
 import java.util.List;
 import java.util.Map;
-import io.balsa.kv.simulator.member.MemberListener;
-import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.kv.state.history.PublishedState;
-import io.balsa.kv.simulator.run.SimCluster;
-import io.balsa.kv.simulator.member.SimMember;
-import io.balsa.kv.simulator.run.StoreRun;
-import io.balsa.kv.simulator.run.Workload;
+
 /** All members have the same state at the same log index, also after a replay or a snapshot. */
 public final class StateOracle implements Workload, MemberListener {
   private static final String PROPERTY = "EqualStates";
@@ -43,7 +44,13 @@ public final class StateOracle implements Workload, MemberListener {
     published.snapshot().close();
     AppliedStateRow state = published.state();
     AppliedStateRow first = states.putIfAbsent(state.applied().index(), state);
-    run.check(first == null || first.equals(state), PROPERTY, "%s has %s, but another state was %s", member, state, first);
+    run.check(
+        first == null || first.equals(state),
+        PROPERTY,
+        "%s has %s, but another state was %s",
+        member,
+        state,
+        first);
   }
 
   /** A snapshot carries that hash with it, so the rows themselves are compared too. */
@@ -54,9 +61,16 @@ public final class StateOracle implements Workload, MemberListener {
     for (SimMember member : cluster.running()) {
       if (!cluster.ledger().isImpaired(cluster.id(member).orElseThrow())) {
         KvStateMachine state = member.engine().orElseThrow().context().state();
-        List<Object> content = List.of(state.hashKv(0), state.alarms().active(), state.auth().revision());
+        List<Object> content =
+            List.of(state.hashKv(0), state.alarms().active(), state.auth().revision());
         List<Object> first = contents.putIfAbsent(state.lastApplied(), content);
-        run.check(first == null || first.equals(content), PROPERTY, "%s ends with %s, but another member with %s", member, content, first);
+        run.check(
+            first == null || first.equals(content),
+            PROPERTY,
+            "%s ends with %s, but another member with %s",
+            member,
+            content,
+            first);
       }
     }
   }

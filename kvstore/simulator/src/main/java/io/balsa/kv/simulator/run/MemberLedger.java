@@ -1,20 +1,21 @@
 package io.balsa.kv.simulator.run;
 
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.function.Consumer;
-import java.util.HashSet;
-import java.util.List;
 import io.balsa.kv.members.MemberList;
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
-import java.util.Optional;
 import io.balsa.raft.model.Participation;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.stream.Stream;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
 /**
  * The truth about the members of a cluster: the newest committed membership, the last status of each member, and the harm
  * that was done to them. Faults and the operator consult it, so that together they never destroy a majority.
@@ -89,7 +90,9 @@ public final class MemberLedger {
   /** Records a request for a removal, unless an impaired member depends on this one. */
   public boolean tryRequestRemoval(NodeId node) {
     leaving.add(node);
-    if (isImpaired(node) || committed.members().stream().noneMatch(this::isImpaired) || hasIntactMajority()) {
+    if (isImpaired(node)
+        || committed.members().stream().noneMatch(this::isImpaired)
+        || hasIntactMajority()) {
       return true;
     }
     onRemovalRefused(node);
@@ -119,8 +122,12 @@ public final class MemberLedger {
 
   /** Returns whether the others are a quorum of the committed membership, and of each one that may follow it. */
   public boolean hasQuorumWithout(Collection<NodeId> absent) {
-    Stream<Membership> proposed = statuses.values().stream()
-            .filter(status -> committed.contains(status.self()) && status.membershipId().index() > commitIndex)
+    Stream<Membership> proposed =
+        statuses.values().stream()
+            .filter(
+                status ->
+                    committed.contains(status.self())
+                        && status.membershipId().index() > commitIndex)
             .map(NodeStatus::membership);
     return commitIndex > 0
         && Stream.concat(Stream.of(committed), proposed)
@@ -129,10 +136,12 @@ public final class MemberLedger {
   }
 
   private boolean isMajorityWithout(Set<NodeId> voters, Collection<NodeId> absent) {
-    return 2 * voters.stream().filter(node -> canVote(node) && !absent.contains(node)).count() > voters.size();
+    return 2 * voters.stream().filter(node -> canVote(node) && !absent.contains(node)).count()
+        > voters.size();
   }
 
   private boolean canVote(NodeId node) {
-    return !isImpaired(node) && status(node).filter(status -> status.participation() != Participation.BLANK).isPresent();
+    return !isImpaired(node)
+        && status(node).filter(status -> status.participation() != Participation.BLANK).isPresent();
   }
 }

@@ -1,32 +1,34 @@
 package io.balsa.kv.simulator.run;
 
-import java.util.ArrayList;
+import static io.balsa.raft.testkit.world.World.FOREVER;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.balsa.kv.simulator.client.Clients;
-import java.util.Comparator;
-import java.util.function.Consumer;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.simulator.client.Clients;
+import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.member.Exit;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.member.SimMembers;
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
-import io.balsa.kv.simulator.member.Exit;
-import static io.balsa.raft.testkit.world.World.FOREVER;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import io.balsa.kv.simulator.history.History;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.balsa.kv.proto.Member;
-import io.balsa.kv.simulator.member.MemberListener;
-import io.balsa.kv.simulator.member.MemberProcess;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
 import java.util.Optional;
-import io.balsa.kv.simulator.member.SimMember;
-import io.balsa.kv.simulator.member.SimMembers;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import io.balsa.raft.testkit.world.World;
+import java.util.stream.Stream;
+
 /** The supervised machines of one cluster, with its clients and its history. */
 public final class SimCluster {
   private final World world;
@@ -50,7 +52,8 @@ public final class SimCluster {
     this.clients = new Clients(world, this::members);
     this.history = new History(world);
     this.founders = Stream.generate(this::newMachine).limit(size).toList();
-    founders.forEach(member -> supervise(member, () -> List.of(SimMembers.initialCluster(founders))));
+    founders.forEach(
+        member -> supervise(member, () -> List.of(SimMembers.initialCluster(founders))));
     listeners.add(clients);
     machines.addListener(new Events());
   }
@@ -79,16 +82,22 @@ public final class SimCluster {
   /** Adds a machine without starting it, or replaces its flags. They are computed at each start. */
   @CanIgnoreReturnValue
   public Supervisor supervise(SimMember member, Supplier<List<String>> ownFlags) {
-    Supplier<List<String>> flags = () -> Stream.concat(commonFlags.stream(), ownFlags.get().stream()).toList();
+    Supplier<List<String>> flags =
+        () -> Stream.concat(commonFlags.stream(), ownFlags.get().stream()).toList();
     long electionNanos = machines.electionTimeout().toNanos();
-    Supervisor supervisor = supervisors.computeIfAbsent(member, added -> new Supervisor(world, member, electionNanos, flags));
+    Supervisor supervisor =
+        supervisors.computeIfAbsent(
+            member, added -> new Supervisor(world, member, electionNanos, flags));
     supervisor.setFlags(flags);
     return supervisor;
   }
 
   /** Returns the flags that {@code etcdctl member add} would print now. */
   public List<String> joinFlags(SimMember member) {
-    List<SimMember> listed = machines.all().stream().filter(other -> other.equals(member) || listedAt(other).isPresent()).toList();
+    List<SimMember> listed =
+        machines.all().stream()
+            .filter(other -> other.equals(member) || listedAt(other).isPresent())
+            .toList();
     return List.of(SimMembers.initialCluster(listed), "--initial-cluster-state=existing");
   }
 
@@ -102,7 +111,8 @@ public final class SimCluster {
 
   /** Like {@link Supervisor#startAfter}, but ignores a retired machine. */
   public void startAfter(SimMember member, long nanos) {
-    Optional.ofNullable(supervisors.get(member)).ifPresent(supervisor -> supervisor.startAfter(nanos));
+    Optional.ofNullable(supervisors.get(member))
+        .ifPresent(supervisor -> supervisor.startAfter(nanos));
   }
 
   /** Names the machines that stay down or cut off although the faults have ended. */
@@ -126,7 +136,9 @@ public final class SimCluster {
 
   /** Returns the machines that must work once the faults have ended. */
   public List<SimMember> healthy() {
-    return supervisors.keySet().stream().filter(member -> !absent.contains(member) && listedAt(member).isPresent()).toList();
+    return supervisors.keySet().stream()
+        .filter(member -> !absent.contains(member) && listedAt(member).isPresent())
+        .toList();
   }
 
   /** Returns the running leader with the highest term. */
@@ -144,7 +156,9 @@ public final class SimCluster {
   /** Returns the member of the committed list that has the machine's peer URL. */
   public Optional<Member> listedAt(SimMember member) {
     String url = member.peerUrl();
-    return ledger.list().members().stream().filter(listed -> listed.getPeerURLsList().contains(url)).findFirst();
+    return ledger.list().members().stream()
+        .filter(listed -> listed.getPeerURLsList().contains(url))
+        .findFirst();
   }
 
   public static Optional<NodeStatus> status(SimMember member) {
@@ -175,17 +189,31 @@ public final class SimCluster {
 
   @Override
   public String toString() {
-    StringBuilder text = new StringBuilder("  committed through " + ledger.commitIndex() + ": " + ledger.committed());
-    supervisors.forEach((member, supervisor) ->
+    StringBuilder text =
+        new StringBuilder(
+            "  committed through " + ledger.commitIndex() + ": " + ledger.committed());
+    supervisors.forEach(
+        (member, supervisor) ->
             text.append("\n  " + member.name() + (absent.contains(member) ? " (absent): " : ": "))
-                .append(status(member).map(SimCluster::describe).orElse(member.isUp() ? "starting" : "down"))
+                .append(
+                    status(member)
+                        .map(SimCluster::describe)
+                        .orElse(member.isUp() ? "starting" : "down"))
                 .append("; last exit: " + supervisor.lastExit()));
     return text.toString();
   }
 
   private static String describe(NodeStatus node) {
     return "%s %s %s, term %d, applied %d, committed %d, last %d, %s"
-        .formatted(node.self(), node.role(), node.participation(), node.term(), node.appliedIndex(), node.commitIndex(), node.lastIndex(), node.membership());
+        .formatted(
+            node.self(),
+            node.role(),
+            node.participation(),
+            node.term(),
+            node.appliedIndex(),
+            node.commitIndex(),
+            node.lastIndex(),
+            node.membership());
   }
 
   private final class Events implements MemberListener {
@@ -225,7 +253,8 @@ public final class SimCluster {
 
     @Override
     public void onExited(MemberProcess process, Exit exit) {
-      Optional.ofNullable(supervisors.get(process.member())).ifPresent(supervisor -> supervisor.onExited(exit));
+      Optional.ofNullable(supervisors.get(process.member()))
+          .ifPresent(supervisor -> supervisor.onExited(exit));
       report(process, listener -> listener.onExited(process, exit));
     }
   }

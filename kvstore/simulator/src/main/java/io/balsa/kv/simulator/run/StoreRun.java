@@ -1,24 +1,27 @@
 package io.balsa.kv.simulator.run;
 
-import java.util.ArrayList;
+import static io.balsa.raft.testkit.world.World.SECOND;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.member.SimMembers;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
-import io.balsa.raft.testkit.invariant.PropertyViolation;
-import io.balsa.raft.testkit.simulator.RunScope;
-import static io.balsa.raft.testkit.world.World.SECOND;
 import java.util.Set;
-import io.balsa.kv.simulator.member.SimMember;
-import io.balsa.kv.simulator.member.SimMembers;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
-import io.balsa.raft.testkit.world.World;
-import com.google.errorprone.annotations.FormatMethod;
+import org.jspecify.annotations.Nullable;
+
 /** Takes a cluster and its workloads through the {@linkplain Phase phases}. All times are virtual nanoseconds. */
 public final class StoreRun {
   /** The bound of liveness. It covers a self-repair that has to time out and start again. */
@@ -85,7 +88,13 @@ public final class StoreRun {
   /** Blocks until there is no obstacle. Fails the run with the last one if this takes too long. */
   public void awaitNone(Supplier<Optional<String>> obstacle) {
     if (!world.await(() -> obstacle.get().isEmpty(), RECOVERY_NANOS_MAX)) {
-      throw violation("Liveness", "after %d s in phase %s: %s\n%s", RECOVERY_NANOS_MAX / SECOND, phase, obstacle.get().orElse("no progress"), cluster);
+      throw violation(
+          "Liveness",
+          "after %d s in phase %s: %s\n%s",
+          RECOVERY_NANOS_MAX / SECOND,
+          phase,
+          obstacle.get().orElse("no progress"),
+          cluster);
     }
   }
 
@@ -150,7 +159,9 @@ public final class StoreRun {
 
   /** Repeats an event until the run ends. */
   public void every(long nanos, Runnable event) {
-    world.after(nanos, () -> {
+    world.after(
+        nanos,
+        () -> {
           event.run();
           every(nanos, event);
         });
@@ -198,7 +209,8 @@ public final class StoreRun {
 
   /** Fails the run unless the condition holds. */
   @FormatMethod
-  public void check(boolean condition, String property, String format, @Nullable Object... args) {
+  public void check(
+      boolean condition, String property, @FormatString String format, @Nullable Object... args) {
     if (!condition) {
       throw violation(property, format, args);
     }
@@ -206,7 +218,8 @@ public final class StoreRun {
 
   /** Fails the run, even if a future or a member swallows the returned error. */
   @FormatMethod
-  public PropertyViolation violation(String property, String format, @Nullable Object... args) {
+  public PropertyViolation violation(
+      String property, @FormatString String format, @Nullable Object... args) {
     return world.fail(new PropertyViolation(property, String.format(Locale.ROOT, format, args)));
   }
 }

@@ -1,12 +1,14 @@
 package io.balsa.kv.simulator.run;
 
-import io.balsa.kv.simulator.member.Exit;
-import java.util.List;
 import static io.balsa.raft.testkit.world.World.MILLI;
+
+import io.balsa.kv.simulator.member.Exit;
 import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
-import io.balsa.raft.testkit.world.World;
+
 /** Keeps a member running on one machine, as systemd does. */
 public final class Supervisor {
   private final World world;
