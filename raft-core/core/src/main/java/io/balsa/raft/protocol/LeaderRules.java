@@ -152,7 +152,9 @@ final class LeaderRules {
         && mayAppendAfter(from, progress.acknowledged())) {
       progress.onSnapshotSent(progress.acknowledged()); // the follower no longer needs a snapshot
     }
-    if (progress.acknowledged() + state.config.appendEntriesMax() >= lastIndexFor(leader, from)) {
+    // The postponed compaction follows at once, and must not remove entries that are still needed.
+    if (progress.acknowledged() + state.config.appendEntriesMax() >= lastIndexFor(leader, from)
+        && progress.acknowledged() >= state.compactableThrough) {
       progress.onCaughtUp();
     }
     maybeCommit(leader);

@@ -161,9 +161,9 @@ final class Group {
           "SuccessorCanServe",
           "%s has replaced a healthy leader, although its state machine is blocked",
           replica);
-      if (!replica.isOpen() || !hasMajority()) {
-        disturbedTerm = status.term();
-      }
+    }
+    if (!replica.isOpen() || !hasMajority()) {
+      disturbedTerm = Math.max(disturbedTerm, status.term());
     }
   }
 

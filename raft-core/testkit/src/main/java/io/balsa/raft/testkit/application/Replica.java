@@ -112,11 +112,11 @@ abstract class Replica<R> {
       return;
     }
     isOpen = false;
+    group.onDisturbed(this);
     HostApplication owner = application();
     owner.runBlocking(
         () -> {
           note("is closed");
-          group.onDisturbed(this);
           long commitIndex = node().status().commitIndex();
           boolean isHealthy = stage.phase() == Stage.Phase.HEALTHY_HOSTS;
           node().close();
