@@ -54,7 +54,7 @@
     <!-- Modules that are published override this property; see docs/internals/releasing.md. -->
     <publishing.skip>true</publishing.skip>
     <!-- Packages that Java can't hide, because their modules have no descriptor. They are left out of the Javadoc. -->
-    <internal.packages>io.balsa.raft.driver:io.balsa.raft.file.format:io.balsa.raft.file.log:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.storage.rocksdb.layout:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
+    <internal.packages>io.balsa.raft.driver:io.balsa.raft.file.format:io.balsa.raft.file.log:io.balsa.raft.protocol:io.balsa.raft.protocol.*:io.balsa.raft.storage.rocksdb.layout:io.balsa.raft.testkit.disk:io.balsa.raft.testkit.invariant:io.balsa.raft.testkit.scenario:io.balsa.raft.testkit.world:io.balsa.raft.testkit.zoo:io.balsa.raft.transport.netty.wire:io.balsa.raft.transport.netty.wire.*</internal.packages>
     <!-- The Javadoc of balsa-raft, to which the other modules' Javadoc links. -->
     <raft.javadoc>${maven.multiModuleProjectDirectory}/raft-core/core/target/reports/apidocs</raft.javadoc>
     <!-- The last release, with which japicmp compares the public API. Skipped before the first release. -->
@@ -79,6 +79,7 @@
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <jacoco.version>0.8.14</jacoco.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -264,6 +265,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jacoco</groupId>
+        <artifactId>org.jacoco.core</artifactId>
+        <version>${jacoco.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

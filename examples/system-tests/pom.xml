@@ -22,6 +22,10 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv-testkit</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-kv-simulator</artifactId>
+    </dependency>
     <!-- Its launchers are tested here. -->
     <dependency>
       <groupId>io.balsa</groupId>
@@ -85,6 +89,11 @@
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
+    <!-- Measures which lines the simulators run. -->
+    <dependency>
+      <groupId>org.jacoco</groupId>
+      <artifactId>org.jacoco.core</artifactId>
+    </dependency>
     <!-- One of the clients that client-failover compares. -->
     <dependency>
       <groupId>io.etcd</groupId>
@@ -103,6 +112,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- SimulateTest swaps planted bugs into its JVM. -->
+          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
           <forkCount>2</forkCount>
         </configuration>
       </plugin>

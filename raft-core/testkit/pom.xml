@@ -38,6 +38,13 @@
       <artifactId>assertj-core</artifactId>
       <scope>compile</scope>
     </dependency>
+    <!-- If the application logs with Logback, the simulator diverts the logs of its nodes. -->
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>compile</scope>
+      <optional>true</optional>
+    </dependency>
     <!-- For the linearizability checker; data.json reads histories in JSON lines. -->
     <dependency>
       <groupId>org.clojure</groupId>

@@ -1,77 +1,129 @@
 package io.balsa.examples.simulate;
 
-import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
+import io.balsa.raft.testkit.simulator.SeedRunner.Tracing;
 import io.balsa.raft.testkit.simulator.Shrinker;
-import io.balsa.raft.testkit.zoo.BugSearch;
-import io.balsa.raft.testkit.zoo.DetectableBug;
+import io.balsa.raft.testkit.zoo.Patch;
+import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 
-/** Runs the simulator on planted bugs, to verify that the simulator detects them. */
+/** Runs the simulators on planted bugs, to verify that they detect them. */
 final class BugHunt {
   private final RunScope scope;
+  private final Seeds seeds;
   private final PrintWriter out;
 
-  BugHunt(RunScope scope, PrintWriter out) {
+  /** Whether runs fail without any planted bug, as far as that is known. Such a run detects nothing. */
+  private final Map<Run, Boolean> failsAnyway = new HashMap<>();
+
+  private record Run(Workload workload, long seed) {}
+
+  BugHunt(RunScope scope, Seeds seeds, PrintWriter out) {
     this.scope = scope;
+    this.seeds = seeds;
     this.out = out;
   }
 
-  /** Prints each bug with its effect, the property that detects it, and the number of seeds that were needed. */
-  static void list(PrintWriter out) {
-    Map<String, DetectionRecord> records = DetectionRecord.read(Trees.repository());
-    out.printf("%-44s %-26s %6s  %s%n", "BUG", "DETECTED BY", "SEEDS", "EFFECT");
-    for (DetectableBug bug : DetectableBug.all()) {
-      DetectionRecord last = records.getOrDefault(bug.name(), DetectionRecord.NONE);
-      out.printf(
-          "%-44s %-26s %6s  %s%n", bug.name(), last.foundBy(), last.seeds(), bug.explanation());
-    }
+  static void list(List<PlantedBug> bugs, PrintWriter out) {
+    out.printf("%-52s %-9s %s%n", "BUG", "WORKLOAD", "EFFECT");
+    bugs.forEach(
+        bug -> out.printf("%-52s %-9s %s%n", bug.name(), bug.workload(), bug.explanation()));
   }
 
-  /** Returns the exit code. */
-  int one(DetectableBug bug, long first, long seeds, int jobs, boolean shrink) {
-    SeedRunner runner = bug.runner().get();
-    Optional<Finding> found = new BugSearch(runner, first, seeds, scope).run(jobs);
-    if (found.isPresent()) {
-      Finding finding =
-          runner.explain(shrink ? Shrinker.smallest(runner, found.get()) : found.get());
-      out.println(finding.story());
-      printDetected(bug, finding);
-      return 0;
-    }
-    printMissed(bug, first, seeds);
-    return 1;
+  /** Prints the run that detects the bug, and returns the exit code. */
+  int one(PlantedBug bug, boolean shrink, Tracing tracing) {
+    Patch patch = new Patch(bug);
+    Optional<Finding> found =
+        search(bug, patch, tracing)
+            .map(
+                first ->
+                    patch.apply(
+                        Workload.of(bug),
+                        runner ->
+                            runner.explain(shrink ? Shrinker.smallest(runner, first) : first)));
+    found.ifPresent(finding -> out.println(finding.story()));
+    out.println(verdict(bug, found));
+    found.ifPresent(
+        finding ->
+            out.println("Repeat: " + new Replay("--bug " + bug.name() + " ").command(finding)));
+    return found.isPresent() ? 0 : 1;
   }
 
-  /** Returns the exit code. */
-  int all(long first, long seeds, int jobs) {
+  /** Prints a line for each bug, and returns the exit code. */
+  int all(List<PlantedBug> bugs) {
     List<String> missed = new ArrayList<>();
-    for (DetectableBug bug : DetectableBug.all()) {
-      Optional<Finding> found = new BugSearch(bug.runner().get(), first, seeds, scope).run(jobs);
-      if (found.isPresent()) {
-        printDetected(bug, found.get());
-      } else {
-        printMissed(bug, first, seeds);
+    for (PlantedBug bug : bugs) {
+      long startedAt = System.nanoTime();
+      Optional<Finding> found = Optional.empty();
+      try {
+        found = search(bug, new Patch(bug), Tracing.NONE);
+        out.printf("%s (%.1f s)%n", verdict(bug, found), (System.nanoTime() - startedAt) / 1e9);
+      } catch (IllegalStateException e) {
+        out.println(bug.name() + " can't be planted: " + e.getMessage());
+      }
+      if (found.isEmpty()) {
         missed.add(bug.name());
       }
     }
-    out.println(missed.isEmpty() ? "all bugs were detected" : "not detected: " + missed);
+    out.println(
+        missed.isEmpty()
+            ? "all " + bugs.size() + " bugs were detected"
+            : "not detected: " + String.join(",", missed));
     return missed.isEmpty() ? 0 : 1;
   }
 
-  private void printDetected(DetectableBug bug, Finding found) {
-    out.printf(
-        "%s was detected: seed %d violates %s%n", bug.name(), found.seed(), found.property());
-    out.println("Repeat: " + new Replay("--bug " + bug.name() + " ").command(found));
+  /** Returns the lowest seed that fails with the bug and passes without it. */
+  private Optional<Finding> search(PlantedBug bug, Patch patch, Tracing tracing) {
+    Workload workload = Workload.of(bug);
+    Optional<Finding> found = Optional.empty();
+    do {
+      Seeds rest = found.map(useless -> seeds.after(useless.seed())).orElse(seeds);
+      found = patch.apply(workload, runner -> firstFailure(workload, runner, rest, tracing));
+    } while (found.isPresent()
+        && failsAnyway.computeIfAbsent(new Run(workload, found.get().seed()), this::fails));
+    return found;
   }
 
-  private void printMissed(DetectableBug bug, long first, long seeds) {
-    out.printf("%s was not detected by %d seeds starting at %d%n", bug.name(), seeds, first);
+  private Optional<Finding> firstFailure(
+      Workload workload, SeedRunner runner, Seeds rest, Tracing tracing) {
+    Map<Long, Finding> found = new ConcurrentSkipListMap<>();
+    rest.runWhile(
+        seed -> {
+          if (!failsAnyway.getOrDefault(new Run(workload, seed), false)) {
+            runner
+                .run(seed, scope, tracing)
+                .failure()
+                .ifPresent(failure -> found.put(seed, failure));
+          }
+          return found.isEmpty();
+        });
+    return found.values().stream().findFirst();
+  }
+
+  private boolean fails(Run run) {
+    Optional<Finding> failure = run.workload().get().run(run.seed(), scope);
+    failure.ifPresent(
+        found ->
+            out.println(
+                found.property()
+                    + " is violated without a planted bug: "
+                    + run.workload().replay().command(found)));
+    return failure.isPresent();
+  }
+
+  private String verdict(PlantedBug bug, Optional<Finding> found) {
+    return bug.name()
+        + found
+            .map(first -> " was detected: seed " + first.seed() + " violates " + first.property())
+            .orElse(
+                " was not detected by " + seeds.count() + " seeds starting at " + seeds.first());
   }
 }

@@ -1,17 +1,25 @@
 package io.balsa.examples.simulate;
 
 import io.balsa.kv.testkit.command.Commands;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.raft.testkit.checker.HistoryFile;
+import io.balsa.raft.testkit.simulator.RegisterHistory;
 import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner.Tracing;
 import io.balsa.raft.testkit.simulator.SimOptions;
-import io.balsa.raft.testkit.zoo.DetectableBug;
+import io.balsa.raft.testkit.zoo.PlantedBug;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,7 +34,9 @@ import picocli.CommandLine.Spec;
       "Runs one simulated cluster per seed with crashes, partitions, message loss and slow disks."
           + " Checks invariants after every step, and the results that clients observed. A seed"
           + " always produces the same events. Half of the seeds also encode and decode messages"
-          + " with the real wire codec.",
+          + " with the real wire codec. A batch continues after a failure.",
+      "",
+      "With --store, runs whole members of the store with clients and an operator.",
       "",
       "With --bug, plants a bug and searches for the first seed that detects it."
     },
@@ -54,7 +64,7 @@ public final class SimulateMain implements Callable<Integer> {
   @Option(
       names = "--first",
       paramLabel = "S",
-      description = "The first seed (default: from the clock; with --bug 1).")
+      description = "The first seed (default: from the clock; with --bug or --hashes 1).")
   private @Nullable Long first;
 
   @Option(names = "--seed", paramLabel = "S", description = "Run only this seed.")
@@ -66,13 +76,18 @@ public final class SimulateMain implements Callable<Integer> {
       description = "The workload: ${COMPLETION-CANDIDATES} (default: register).")
   private @Nullable Workload workload;
 
+  @Option(names = "--store", description = "Run whole members of the store: --workload store.")
+  private boolean store;
+
   @Option(
       names = "--bug",
       paramLabel = "NAME",
-      description = "Search for this bug, or for \"all\" bugs, which takes minutes.")
-  private @Nullable String bug;
+      split = ",",
+      description =
+          "Search for these bugs, or for \"all\". A * matches any text. A workload selects only its own bugs.")
+  private List<String> bugs = new ArrayList<>();
 
-  @Option(names = "--list-bugs", description = "List the bugs and the properties that detect them.")
+  @Option(names = "--list-bugs", description = "List the bugs, or those of a workload.")
   private boolean listBugs;
 
   @Option(names = "--jobs", paramLabel = "J", description = "The number of threads (default: 1).")
@@ -106,10 +121,27 @@ public final class SimulateMain implements Callable<Integer> {
 
   @Option(
       names = "--shrink",
+      negatable = true,
       description =
-          "With --seed: reduce a failing run to the shortest one with the fewest kinds of faults"
-              + " and clients. Without --seed, the first failure is always reduced.")
-  private boolean shrink;
+          "Reduce the first failing run to the shortest one with the fewest kinds of faults"
+              + " and clients (default: unless --seed or --bug is given).")
+  private @Nullable Boolean shrink;
+
+  @Option(
+      names = "--trace",
+      description = "With --seed: print all events and the nodes' logs in virtual time.")
+  private boolean trace;
+
+  @Option(
+      names = "--hashes",
+      description = "Print only a hash of each seed's events, to compare two JVMs.")
+  private boolean hashes;
+
+  @Option(
+      names = "--coverage",
+      paramLabel = "FILE",
+      description = "Print the line coverage, and write the uncovered lines to this file.")
+  private @Nullable Path coverage;
 
   @Option(
       names = "--history",
@@ -132,10 +164,19 @@ public final class SimulateMain implements Callable<Integer> {
     validate();
     PrintWriter out = command.commandLine().getOut();
     if (listBugs) {
-      BugHunt.list(out);
+      BugHunt.list(selectedBugs(List.of(ALL)), out);
       return 0;
     }
-    return bug == null ? simulate(out) : hunt(out, bug);
+    if (!bugs.isEmpty()) {
+      return hunt(selectedBugs(bugs), out);
+    }
+    if (coverage == null) {
+      return simulate(out);
+    }
+    LineCoverage lines = LineCoverage.start();
+    int exitCode = simulate(out);
+    lines.report(selectedWorkload() == Workload.STORE, coverage, out);
+    return exitCode;
   }
 
   private void validate() {
@@ -146,14 +187,26 @@ public final class SimulateMain implements Callable<Integer> {
     rejectIf(
         seed != null && (seeds != null || first != null),
         "--seed can't be combined with --seeds or --first");
-    rejectIf(shrink && seed == null, "--shrink requires --seed");
+    rejectIf(store && workload != null, "--store can't be combined with --workload");
+    rejectIf(trace && seed == null, "--trace requires --seed");
     rejectIf(
-        history != null && (seed == null || bug != null || selectedWorkload() != Workload.REGISTER),
-        "--history requires --seed and the workload register, and can't be combined with --bug");
+        history != null && (seed == null || selectedWorkload() != Workload.REGISTER),
+        "--history requires --seed and the workload register");
+    rejectTogether("--bug", "--history", "--hashes", "--coverage");
+    rejectTogether("--hashes", "--history", "--shrink", "--trace");
     rejectIf(
-        bug != null && workload != null,
-        "--bug can't be combined with --workload: each bug has its own workload");
-    rejectIf(ALL.equals(bug) && seed != null, "--bug all can't be combined with --seed");
+        listBugs
+            && command.commandLine().getParseResult().matchedOptions().size()
+                > (hasWorkload() ? 2 : 1),
+        "--list-bugs can only be combined with a workload");
+  }
+
+  private void rejectTogether(String option, String... others) {
+    Predicate<String> isGiven = command.commandLine().getParseResult()::hasMatchedOption;
+    for (String other : others) {
+      rejectIf(
+          isGiven.test(option) && isGiven.test(other), option + " can't be combined with " + other);
+    }
   }
 
   private void rejectIf(boolean condition, String message) {
@@ -162,56 +215,105 @@ public final class SimulateMain implements Callable<Integer> {
     }
   }
 
-  private RunScope scope() {
+  /** Returns the limits of the runs, which each of the workloads must support. */
+  private RunScope scope(List<Workload> workloads, long firstSeed) {
+    rejectIf(
+        majorityStart && workloads.contains(Workload.STORE),
+        "--majority-start doesn't apply to the store");
+    RunScope scope =
+        new RunScope(
+            seconds == null ? RunScope.FULL.faults() : Duration.ofSeconds(seconds),
+            new TreeSet<>(without),
+            clients == null ? RunScope.FULL.clientsMax() : clients,
+            majorityStart);
     try {
-      RunScope scope = RunScope.FULL.without(new TreeSet<>(without));
-      if (majorityStart) {
-        scope = scope.withMajorityStarts();
-      }
-      return scope
-          .withFaults(seconds == null ? scope.faults() : Duration.ofSeconds(seconds))
-          .withClientsMax(clients == null ? scope.clientsMax() : clients);
+      workloads.forEach(each -> each.get().checkNames(firstSeed, scope));
+      return scope;
     } catch (IllegalArgumentException e) {
       throw new ParameterException(command.commandLine(), "--without: " + e.getMessage(), e);
     }
   }
 
+  private boolean hasWorkload() {
+    return store || workload != null;
+  }
+
   private Workload selectedWorkload() {
-    return Optional.ofNullable(workload).orElse(Workload.REGISTER);
+    return store ? Workload.STORE : Optional.ofNullable(workload).orElse(Workload.REGISTER);
+  }
+
+  private Seeds selectedSeeds(long defaultFirst, long defaultCount) {
+    return seed != null
+        ? new Seeds(seed, 1, 1)
+        : new Seeds(
+            first == null ? defaultFirst : first, seeds == null ? defaultCount : seeds, jobs);
+  }
+
+  private Tracing tracing(PrintWriter out) {
+    return trace ? new Tracing(false, Optional.of(out::println)) : Tracing.NONE;
+  }
+
+  private boolean shrinks() {
+    return shrink == null ? seed == null && bugs.isEmpty() : shrink;
   }
 
   private int simulate(PrintWriter out) {
-    SimOptions<?> options = selectedWorkload().options().within(scope());
-    if (seed != null) {
-      return new SingleSeed(options, selectedWorkload().replay(), out, Optional.ofNullable(history))
-          .run(seed, shrink);
+    Workload selected = selectedWorkload();
+    Seeds range =
+        selectedSeeds(hashes ? 1 : System.currentTimeMillis() % 1_000_000_000L * 1_000, SEEDS);
+    RunScope scope = scope(List.of(selected), range.first());
+    if (seed == null || hashes) {
+      SeedBatch batch = new SeedBatch(selected.get(), scope, selected.replay(), out);
+      return hashes ? batch.printHashes(range) : batch.run(range, shrinks());
     }
-    long from = first == null ? System.currentTimeMillis() % 1_000_000_000L * 1_000 : first;
-    SeedBatch batch = new SeedBatch(options, selectedWorkload().replay(), out);
-    return batch.run(from, seeds == null ? SEEDS : seeds, jobs);
-  }
-
-  private int hunt(PrintWriter out, String name) {
-    BugHunt hunt = new BugHunt(scope(), out);
-    if (name.equals(ALL)) {
-      return hunt.all(from(), count(), jobs);
+    int exitCode =
+        new SingleSeed(selected.get(), scope, selected.replay(), out)
+            .run(seed, shrinks(), tracing(out));
+    if (history != null) {
+      writeHistory(seed, scope, history, out);
     }
-    DetectableBug specimen =
-        DetectableBug.all().stream()
-            .filter(known -> known.name().equals(name))
-            .findFirst()
-            .orElseThrow(
-                () ->
-                    new ParameterException(
-                        command.commandLine(), "unknown bug " + name + ", see --list-bugs"));
-    return hunt.one(specimen, from(), count(), jobs, shrink);
+    return exitCode;
   }
 
-  private long from() {
-    return seed != null ? seed : first != null ? first : 1;
+  private static void writeHistory(long seed, RunScope scope, Path file, PrintWriter out) {
+    RegisterHistory observed = new RegisterHistory();
+    var unused = Workload.library(SimOptions.DEFAULT.withListener(observed)).run(seed, scope);
+    try {
+      HistoryFile.write(file, observed.events());
+    } catch (IOException e) {
+      throw new HarnessException("can't write the history to " + file + ": " + e);
+    }
+    out.println("Check: examples/bin/check-history " + RegisterHistory.ARGUMENTS + " " + file);
   }
 
-  private long count() {
-    return seed != null ? 1 : seeds != null ? seeds : SEEDS_OF_HUNT;
+  private List<PlantedBug> selectedBugs(List<String> patterns) {
+    Set<PlantedBug> selected = new LinkedHashSet<>();
+    for (String pattern : patterns) {
+      List<PlantedBug> matches =
+          PlantedBug.matching(pattern.equals(ALL) ? "*" : pattern).stream()
+              .filter(bug -> !hasWorkload() || Workload.of(bug) == selectedWorkload())
+              .toList();
+      rejectIf(
+          matches.isEmpty(),
+          "no bug "
+              + (hasWorkload() ? "of this workload " : "")
+              + "matches "
+              + pattern
+              + ", see --list-bugs");
+      selected.addAll(matches);
+    }
+    return List.copyOf(selected);
+  }
+
+  private int hunt(List<PlantedBug> selected, PrintWriter out) {
+    rejectIf(
+        selected.size() > 1 && (seed != null || shrinks()),
+        "--seed and --shrink require a single bug");
+    Seeds range = selectedSeeds(1, SEEDS_OF_HUNT);
+    RunScope scope = scope(selected.stream().map(Workload::of).distinct().toList(), range.first());
+    BugHunt hunt = new BugHunt(scope, range, out);
+    return selected.size() == 1
+        ? hunt.one(selected.get(0), shrinks(), tracing(out))
+        : hunt.all(selected);
   }
 }

@@ -1,30 +1,55 @@
 package io.balsa.examples.simulate;
 
+import io.balsa.kv.simulator.StoreSeeds;
+import io.balsa.raft.testkit.simulator.RegisterMap;
+import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SessionWorkload;
 import io.balsa.raft.testkit.simulator.SimOptions;
+import io.balsa.raft.testkit.simulator.SimulatorSeeds;
+import io.balsa.raft.testkit.zoo.PlantedBug;
 import io.balsa.raft.transport.netty.wire.SimulatedWire;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /** The workloads of simulated clusters. */
-enum Workload {
+enum Workload implements Supplier<SeedRunner> {
   /** Writes and reads of a few registers. */
-  REGISTER(SimOptions.DEFAULT),
+  REGISTER,
   /** Registers with client sessions, which apply each command exactly once. */
-  SESSION(SimOptions.of(SessionWorkload.SUBJECT));
+  SESSION,
+  /** Registers, and always further groups on the same hosts. */
+  GROUPS,
+  /** Registers, and always a group with replicated locks. */
+  LOCKS,
+  /** Whole members of the store. */
+  STORE;
 
-  private final SimOptions<?> options;
-
-  Workload(SimOptions<?> options) {
-    this.options = options.withWire(SimulatedWire::new);
+  static Workload of(PlantedBug bug) {
+    return valueOf(bug.workload().toUpperCase(Locale.ROOT));
   }
 
-  SimOptions<?> options() {
-    return options;
+  @Override
+  public SeedRunner get() {
+    return switch (this) {
+      case REGISTER -> library(SimOptions.DEFAULT);
+      case SESSION -> library(SimOptions.of(SessionWorkload.SUBJECT));
+      case GROUPS, LOCKS -> library(SimOptions.of(RegisterMap.always(toString())));
+      case STORE -> new StoreSeeds();
+    };
+  }
+
+  static SeedRunner library(SimOptions<?> options) {
+    return new SimulatorSeeds(options.withWire(SimulatedWire::new));
   }
 
   /** Returns the builder of command lines that repeat a run. */
   Replay replay() {
-    return this == REGISTER ? new Replay("") : new Replay("--workload " + this + " ");
+    return new Replay(
+        switch (this) {
+          case REGISTER -> "";
+          case STORE -> "--store ";
+          default -> "--workload " + this + " ";
+        });
   }
 
   /** Returns the name used on the command line. */

@@ -7,22 +7,23 @@ import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.SearchLimits;
 import io.balsa.raft.testkit.checker.Verdict;
 import io.balsa.raft.testkit.simulator.RegisterHistory;
-import io.balsa.raft.testkit.simulator.SimOptions;
-import io.balsa.raft.testkit.simulator.SimulatorSeeds;
-import io.balsa.raft.testkit.zoo.DetectableBug;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.zoo.Patch;
+import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class SimulateTest {
+  private static final String BUG = "CORE_ACK_SENT_BEFORE_DURABLE";
+
   private record Result(int exitCode, List<String> out, List<String> err) {
     String last() {
       return out.get(out.size() - 1);
@@ -83,71 +84,71 @@ final class SimulateTest {
         .isEqualTo(new Verdict.Valid());
   }
 
-  /** No seed fails, so the options contain a planted bug. */
   @Test
-  void failureReportsSeedPropertyAndCommands() {
+  void batchReducesItsFirstFailureAndListsAll() {
     StringWriter out = new StringWriter();
-    SimOptions<?> buggy = SimOptions.DEFAULT;
-    long seed =
-        Stream.iterate(1L, next -> next + 1)
-            .limit(10)
-            .filter(next -> new SimulatorSeeds(buggy).run(next, buggy.scope()).isPresent())
-            .findFirst()
-            .orElseThrow();
+    Replay replay = new Replay("--bug " + BUG + " ");
 
     int exitCode =
-        new SeedBatch(buggy, new Replay("--bug APPLIER_SKIPS_ENTRY "), new PrintWriter(out, true))
-            .run(seed, 1, 1);
+        new Patch(PlantedBug.named(BUG))
+            .apply(
+                Workload.REGISTER,
+                runner ->
+                    new SeedBatch(runner, RunScope.FULL, replay, new PrintWriter(out, true))
+                        .run(new Seeds(1, 3, 1), true));
 
     assertThat(exitCode).isEqualTo(1);
     Result result = new Result(exitCode, out.toString().lines().toList(), List.of());
-    assertThat(result.last()).isEqualTo("0 passed, 1 failed");
     assertThat(result.out())
-        .contains(
-            "StateMatchesReplay is violated by seed "
-                + seed
-                + ": examples/bin/simulate --bug APPLIER_SKIPS_ENTRY --seed "
-                + seed);
-    Result repeated = simulate(result.command("Smallest"));
-    assertThat(repeated.story()).isNotEmpty().isEqualTo(result.story());
+        .anyMatch(
+            line -> line.matches("NothingSentBeforeDurable is violated by the seeds .\\d, \\d.*"));
+    assertThat(result.command("Smallest")).contains("--seconds", "--without");
+    assertThat(simulate(result.command("Smallest")).story()).isNotEmpty().isEqualTo(result.story());
+  }
+
+  @Test
+  void plantedBugIsDetectedAndRepeated() {
+    Result detected = simulate("--bug", BUG, "--jobs", "2", "--shrink");
+
+    assertThat(detected.exitCode()).isZero();
+    assertThat(detected.out()).anyMatch(line -> line.startsWith(BUG + " was detected: seed "));
+    assertThat(simulate(detected.command("Repeat")).story())
+        .isNotEmpty()
+        .isEqualTo(detected.story());
+  }
+
+  @Test
+  void patternSelectsSeveralBugs() {
+    assertThat(simulate("--bug", "CORE_VOTE_*SENT_BEFORE_DURABLE").last())
+        .isEqualTo("all 2 bugs were detected");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"APPLIER_SKIPS_ENTRY", "CORE_HALF_IS_A_MAJORITY"})
-  void plantedBugIsDetectedReducedAndRepeated(String bug) {
-    Result detected = simulate("--bug", bug, "--jobs", "2");
-    assertThat(detected.exitCode()).isZero();
-    assertThat(detected.out()).anyMatch(line -> line.startsWith(bug + " was detected: seed "));
+  @ValueSource(strings = {"--workload=register", "--store"})
+  void traceShowsLogsWithoutChangingTheRun(String workload) {
+    Result traced = simulate(workload, "--seed=1", "--seconds=2", "--trace");
 
-    Result repeated = simulate(detected.command("Repeat"));
-    assertThat(repeated.story()).isNotEmpty().isEqualTo(detected.story());
-
-    String[] shrink =
-        Stream.concat(Stream.of(detected.command("Repeat")), Stream.of("--shrink"))
-            .toArray(String[]::new);
-    Result smallest = simulate(shrink);
-    assertThat(smallest.exitCode()).isZero();
-    assertThat(smallest.command("Repeat")).contains("--seconds");
-    assertThat(simulate(smallest.command("Repeat")).story()).isEqualTo(smallest.story());
+    assertThat(traced.out()).anyMatch(line -> line.matches(" +[0-9.]+ \\w+ +INFO .*"));
+    assertThat(traced.story())
+        .isNotEmpty()
+        .isEqualTo(simulate(workload, "--seed=1", "--seconds=2").story());
   }
 
   @Test
   void undetectedBugIsAFailure() {
-    Result result = simulate("--bug", "VOTE_FORGOTTEN", "--seed", "1", "--seconds", "0");
+    Result result = simulate("--bug", "CORE_OLD_VOTES_COUNTED", "--seed", "1", "--seconds", "0");
     assertThat(result.exitCode()).isEqualTo(1);
-    assertThat(result.last()).isEqualTo("VOTE_FORGOTTEN was not detected by 1 seeds starting at 1");
+    assertThat(result.last())
+        .isEqualTo("CORE_OLD_VOTES_COUNTED was not detected by 1 seeds starting at 1");
   }
 
   @Test
-  void listShowsEffectAndDetectionOfEachBug() {
+  void listShowsWorkloadAndEffectOfEachBug() {
     Result result = simulate("--list-bugs");
     assertThat(result.exitCode()).isZero();
-    assertThat(result.out()).hasSizeGreaterThan(DetectableBug.all().size()).hasSizeGreaterThan(30);
+    assertThat(result.out()).hasSizeGreaterThan(PlantedBug.all().size()).hasSizeGreaterThan(30);
     assertThat(result.out())
-        .anyMatch(
-            line ->
-                line.matches(
-                    "APPLIER_SKIPS_ENTRY +StateMatchesReplay +\\d+  the applier skips .*"));
+        .anyMatch(line -> line.matches(BUG + " +register +an append is acknowledged .*"));
   }
 
   @ParameterizedTest
@@ -170,8 +171,13 @@ final class SimulateTest {
         "--without floods",
         "--bug NO_SUCH_BUG",
         "--bug all --seed 1",
-        "--bug VOTE_FORGOTTEN --workload session",
-        "--shrink",
+        "--bug CORE_OLD_VOTES_COUNTED --workload session",
+        "--trace",
+        "--store --workload session",
+        "--store --majority-start",
+        "--bug all --shrink",
+        "--bug all --hashes",
+        "--list-bugs --seeds 1",
         "--history h.edn"
       })
   void wrongUsageIsOneClearLine(String line) {

@@ -44,6 +44,11 @@ final class CrashInjector {
     traps.clear();
   }
 
+  /** Returns the name under which the world counts the crashes at a point. */
+  static String situation(CrashPoint point) {
+    return "crashed at " + point;
+  }
+
   /** Crashes the node if the crash point is armed for this node. */
   void pass(CrashPoint point, SimNode<?> node) {
     Trap trap = traps.isEmpty() ? null : traps.get(point);
@@ -52,6 +57,7 @@ final class CrashInjector {
     }
     traps.remove(point);
     crashes.merge(point, 1L, Long::sum);
+    node.process().world().reached(situation(point));
     if (point == CrashPoint.STATE_MACHINE_THROWS) {
       throw new InjectedFailure();
     }

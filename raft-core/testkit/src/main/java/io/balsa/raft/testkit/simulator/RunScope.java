@@ -13,8 +13,8 @@ import java.util.TreeSet;
  * Tighter limits produce a different, simpler run. {@link Shrinker} uses such limits to simplify failures.
  *
  * @param faults the virtual duration of the fault phase
- * @param without the kinds of faults that are disabled even if the seed enables them. {@link #switches} returns the
- *     valid names
+ * @param without the kinds of faults that are disabled even if the seed enables them. {@link SeedRunner#checkNames}
+ *     validates them
  * @param clientsMax the maximum number of clients with sessions, and of those without
  * @param majorityStarts whether a majority of the initial voters can start the group in every run, instead of in half of
  *     the runs
@@ -30,16 +30,10 @@ public record RunScope(
       throw new IllegalArgumentException(
           "the duration of faults must not be negative, and there must be at least one client");
     }
-    for (String kind : without) {
-      if (!switches().contains(kind)) {
-        throw new IllegalArgumentException(
-            "unknown kind of fault: " + kind + "; known kinds: " + String.join(", ", switches()));
-      }
-    }
     without = Collections.unmodifiableSortedSet(new TreeSet<>(without));
   }
 
-  /** Returns the names of all kinds of faults that can be disabled. */
+  /** Returns the names of the kinds of faults of the library's simulator. */
   public static SortedSet<String> switches() {
     return SwarmConfig.switches();
   }

@@ -1,12 +1,16 @@
 package io.balsa.raft.testkit.simulator;
 
+import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
- * Runs seeds against one version of the core, either the real one or one with a planted bug. Each version is loaded by
- * its own class loader and shares only this interface and {@link RunScope} with the others. The signatures of these two
- * types must therefore not contain any other class of the project.
+ * Runs the seeds of a simulation. A runner with a planted bug may have its own class loader, which shares only this
+ * interface and {@link RunScope}. Their signatures must therefore contain no other class of the project.
  */
 public interface SeedRunner {
   /**
@@ -36,8 +40,62 @@ public interface SeedRunner {
     }
   }
 
+  /**
+   * The outcome of a run.
+   *
+   * @param hash a hash over all events, which is the same on every JVM
+   * @param reached how often the run reached each situation
+   * @param switches the kinds of faults and load that the run could have enabled
+   */
+  record Result(
+      long hash,
+      long events,
+      long virtualNanos,
+      SortedMap<String, Long> reached,
+      SortedSet<String> switches,
+      Optional<Finding> failure) {}
+
+  /**
+   * How closely a run is observed. This never changes its events.
+   *
+   * @param hashesText whether the hash includes the text of all events, which is slow
+   * @param echo receives the text of each event
+   */
+  record Tracing(boolean hashesText, Optional<Consumer<String>> echo) {
+    public static final Tracing NONE = new Tracing(false, Optional.empty());
+  }
+
+  /** Runs a seed. Thread-safe. */
+  Result run(long seed, RunScope scope, Tracing tracing);
+
   /** Returns the failure, or empty if the run passed. */
-  Optional<Finding> run(long seed, RunScope scope);
+  default Optional<Finding> run(long seed, RunScope scope) {
+    return run(seed, scope, Tracing.NONE).failure();
+  }
+
+  /**
+   * Checks the names that the scope disables. Only runs reveal which names exist, so this method runs up to 30 short
+   * seeds from the given one, but usually one or none.
+   *
+   * @throws IllegalArgumentException if a name is unknown
+   */
+  default void checkNames(long seed, RunScope scope) {
+    SortedSet<String> known = new TreeSet<>();
+    for (int i = 0; i < 30 && !known.containsAll(scope.without()); i++) {
+      known.addAll(run(seed + i, RunScope.FULL.withFaults(Duration.ZERO), Tracing.NONE).switches());
+    }
+    for (String kind : scope.without()) {
+      if (!known.contains(kind)) {
+        throw new IllegalArgumentException(
+            "unknown kind of fault: " + kind + "; known kinds: " + String.join(", ", known));
+      }
+    }
+  }
+
+  /** Returns the situations that a thousand seeds without limits must reach. */
+  default Set<String> reachable() {
+    return Set.of();
+  }
 
   /** Returns the failure with a better report, if an explanation can be found. */
   default Finding explain(Finding found) {

@@ -71,7 +71,9 @@ public final class Shrinker {
     List<String> kinds = List.copyOf(smallest.enabledFaults());
     if (!attempt(smallest.scope().without(kinds))) {
       for (String kind : kinds) {
-        attempt(smallest.scope().without(List.of(kind)));
+        if (smallest.enabledFaults().contains(kind)) {
+          attempt(smallest.scope().without(List.of(kind)));
+        }
       }
     }
   }

@@ -4,7 +4,6 @@ import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -63,13 +62,6 @@ public record SimOptions<S extends StateMachine<?>>(
 
   SimOptions<S> comparingStates() {
     return new SimOptions<>(subject, scope, wires, listener, textHash, true);
-  }
-
-  /**
-   * Returns the scope of the run. If the options contain no codec, the scope excludes the faults that need a codec.
-   */
-  RunScope supportedScope() {
-    return wires.isPresent() ? scope : scope.without(List.of("wire", "flips"));
   }
 
   /**

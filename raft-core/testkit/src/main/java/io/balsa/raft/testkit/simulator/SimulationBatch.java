@@ -83,6 +83,7 @@ public final class SimulationBatch {
 
   private static <S extends StateMachine<?>> Totals runAll(
       long first, int count, SimOptions<S> options) {
+    new SimulatorSeeds(options).checkNames(first, options.scope());
     Totals totals = new Totals(new TreeMap<>(), new TreeMap<>());
     for (long seed = first; seed < first + count; seed++) {
       totals.add(run(seed, options));

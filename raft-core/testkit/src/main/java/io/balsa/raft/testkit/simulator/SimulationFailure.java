@@ -36,7 +36,7 @@ public final class SimulationFailure extends AssertionError {
   }
 
   /** Returns the name of the violated property, or the class name of the unexpected exception. */
-  static String property(Throwable cause) {
+  public static String property(Throwable cause) {
     if (cause instanceof ApplicationFailure application) {
       return property(application.failure());
     }

@@ -24,21 +24,30 @@ public final class Simulator {
   /** @throws SimulationFailure if a property is violated, or if the state machine or the workload throws an exception */
   public static <S extends StateMachine<?>> SimReport run(long seed, SimOptions<S> options) {
 
+    return run(new World(seed, options.scope().without()), options);
+  }
+
+  /** Runs in a new world, and closes it. */
+  static <S extends StateMachine<?>> SimReport run(World world, SimOptions<S> options) {
     try (Machines<S> machines = new Machines<>(options.subject())) {
-      return run(seed, options, machines);
+      return run(world, options, machines);
     }
   }
 
   private static <S extends StateMachine<?>> SimReport run(
-      long seed, SimOptions<S> options, Machines<S> machines) {
+      World world, SimOptions<S> options, Machines<S> machines) {
+    long seed = world.seed();
     Optional<Simulation<S>> simulation = Optional.empty();
-    try (World world = new World(seed, options.supportedScope().without())) {
+    try (world) {
+      if (options.wires().isEmpty()) {
+        world.switches().disable(List.of("wire", "flips"));
+      }
       if (options.textHash()) {
         world.trace().hashText();
       }
       simulation = Optional.of(new Simulation<>(world, options, machines));
       new Run<>(simulation.get(), options).run();
-    } catch (RuntimeException | AssertionError e) {
+    } catch (RuntimeException | Error e) {
       throw SimulationFailure.of(describe(seed, options, machines, e, simulation), e);
     }
     Simulation<S> done = simulation.get();

@@ -1,15 +1,14 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.testkit.world.World;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Runs the simulator with the version of the core that this class's own class loader provides. */
-public final class SimulatorSeeds implements SeedRunner {
+/** Runs the seeds of the library's simulator. */
+public final class SimulatorSeeds extends WorldRunner {
   private final SimOptions<?> options;
-
-  /** Uses the default options. {@link io.balsa.raft.testkit.zoo} creates instances through a separate class loader. */
-  public SimulatorSeeds() {
-    this(SimOptions.DEFAULT);
-  }
 
   /** @param options the settings of all runs, except for the scope */
   public SimulatorSeeds(SimOptions<?> options) {
@@ -39,9 +38,17 @@ public final class SimulatorSeeds implements SeedRunner {
   }
 
   @Override
-  public Optional<Finding> run(long seed, RunScope scope) {
+  public Set<String> reachable() {
+    return Stream.concat(
+            options.reachable().stream().map(Coverage::name),
+            Stream.of(CrashPoint.values()).map(CrashInjector::situation))
+        .collect(Collectors.toSet());
+  }
+
+  @Override
+  protected Optional<Finding> run(World world, RunScope scope) {
     try {
-      Simulator.run(seed, options.within(scope));
+      Simulator.run(world, options.within(scope));
       return Optional.empty();
     } catch (SimulationFailure failure) {
       return Optional.of(failure.finding());

@@ -76,6 +76,10 @@ public final class EventTrace {
     echo = lines;
   }
 
+  boolean isEchoed() {
+    return echo != null;
+  }
+
   /** Ignores all further events, so that the trace ends with the failure. */
   void freeze() {
     isFrozen = true;

@@ -1,6 +1,8 @@
 package io.balsa.raft.testkit.world;
 
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -16,7 +18,12 @@ public final class FaultSwitches {
   private final SortedSet<String> enabled = new TreeSet<>();
 
   FaultSwitches(Set<String> disabled) {
-    this.disabled = disabled;
+    this.disabled = new HashSet<>(disabled);
+  }
+
+  /** Disables kinds that this run can't use. Call it before they are drawn. */
+  public void disable(Collection<String> kinds) {
+    disabled.addAll(kinds);
   }
 
   /** Returns whether the kind is enabled. {@code drawn} tells whether the seed selects the kind. */

@@ -84,7 +84,7 @@ final class Scheduler {
         : Optional.empty();
   }
 
-  private boolean isInEvent() {
+  boolean isInEvent() {
     return Thread.currentThread() instanceof Carrier carrier && carrier.scheduler == this;
   }
 

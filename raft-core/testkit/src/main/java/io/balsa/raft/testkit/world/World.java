@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * One deterministic run: virtual time, the events in it, and the random numbers that decide them.
@@ -29,10 +30,15 @@ public final class World implements AutoCloseable {
 
   private static final long JOIN_NANOS_MAX = 600 * SECOND;
 
+  /** Logback is an optional dependency. */
+  private static final boolean HAS_LOGBACK =
+      LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
+
   final EventQueue queue = new EventQueue();
   final Scheduler scheduler;
 
   private final long seed;
+  private final Runnable restoreLogs;
   private final EventTrace trace = new EventTrace(queue);
   private final FaultSwitches switches;
   private final Map<String, SplittableRandom> streams = new HashMap<>();
@@ -47,6 +53,7 @@ public final class World implements AutoCloseable {
     this.seed = seed;
     this.switches = new FaultSwitches(without);
     this.scheduler = new Scheduler(queue, trace);
+    this.restoreLogs = HAS_LOGBACK ? ProcessLogs.divert(this) : () -> {};
   }
 
   // Randomness.
@@ -182,6 +189,10 @@ public final class World implements AutoCloseable {
   /** Ends all processes, and releases the threads of blocked tasks. Throws a failure that no call has thrown yet. */
   @Override
   public void close() {
-    scheduler.close();
+    try {
+      scheduler.close();
+    } finally {
+      restoreLogs.run();
+    }
   }
 }

@@ -1,9 +1,6 @@
 /**
- * Planted bugs that the simulator must detect. Some of the bugs are in the simulated driver ({@code PlantedBug}). The
- * other bugs are in the protocol core: its sources are patched, compiled in memory and loaded next to the original
- * classes.
- *
- * <p>Depends on the simulator. The bugs share no state, so they can be tested concurrently.
+ * Planted bugs that the simulators must detect. Each is an edit of source files, which is compiled in memory, so
+ * production code needs no hooks.
  */
 @NullMarked
 package io.balsa.raft.testkit.zoo;

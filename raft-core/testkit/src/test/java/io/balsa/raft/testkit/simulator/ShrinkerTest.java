@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
+import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -30,11 +33,15 @@ final class ShrinkerTest {
   @Test
   void requiredFaultsAreKept() {
     SeedRunner needsCrashes =
-        (seed, scope) ->
-            scope.without().contains("crashes") || scope.faults().toSeconds() < 5
-                ? Optional.of(new Finding(seed, scope, "Other", "", "", SwarmConfig.switches(), 8))
-                : Optional.of(
-                    new Finding(seed, scope, "Wanted", "", "", SwarmConfig.switches(), 8));
+        new WorldRunner() {
+          @Override
+          protected Optional<Finding> run(World world, RunScope scope) {
+            boolean isOther = scope.without().contains("crashes") || scope.faults().toSeconds() < 5;
+            SortedSet<String> enabled = new TreeSet<>(List.of("churn", "crashes", "pauses"));
+            return Optional.of(
+                new Finding(1, scope, isOther ? "Other" : "Wanted", "", "", enabled, 8));
+          }
+        };
 
     Finding smallest =
         Shrinker.smallest(needsCrashes, needsCrashes.run(1, RunScope.FULL).orElseThrow());
@@ -62,10 +69,9 @@ final class ShrinkerTest {
 
   @Test
   void unknownKindOfFaultIsRejected() {
-    assertThatThrownBy(() -> RunScope.FULL.without(List.of("floods")))
+    assertThatThrownBy(() -> BUGGY.checkNames(1, RunScope.FULL.without(List.of("floods"))))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining(
-            "unknown kind of fault: floods; known kinds: broken-state-machines, churn, ");
+        .hasMessageContainingAll("unknown kind of fault: floods; known kinds: ", ", churn, ");
   }
 
   private static Finding firstFinding(SeedRunner runner) {
