@@ -2,6 +2,8 @@ package io.balsa.kv.simulator;
 
 import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
+import io.balsa.kv.simulator.keys.KeysOracle;
+import io.balsa.kv.simulator.keys.KeysWorkload;
 import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
@@ -13,6 +15,8 @@ import io.balsa.kv.simulator.oracle.RevisionOracle;
 import io.balsa.kv.simulator.oracle.StateOracle;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.simulator.watch.WatchOracle;
+import io.balsa.kv.simulator.watch.WatchWorkload;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Function;
@@ -28,9 +32,13 @@ final class Workloads {
           always("states", StateOracle::new),
           always("revisions", RevisionOracle::new),
           always("liveness", LivenessOracle::new),
+          always("serializability", KeysOracle::new),
+          always("watch-events", WatchOracle::new),
           // Clients that exclude others.
 
           // Clients.
+          sometimes("keys", 65, KeysWorkload::new),
+          sometimes("watches", 60, WatchWorkload::new),
 
           // The environment.
           always("caretaker", Caretaker::new),

@@ -8,6 +8,7 @@ import io.balsa.examples.chaos.model.KvResponse;
 import io.balsa.examples.chaos.model.Replay;
 import io.balsa.examples.chaos.model.Version;
 import io.balsa.examples.chaos.watch.EventHistory;
+import io.balsa.kv.simulator.keys.RequestMatching;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,7 +40,7 @@ public final class KvChecker {
   private final List<Operation> all;
   private final EventHistory eventHistory;
   private final List<Operation> unknown;
-  private final RequestMatching claims = new RequestMatching();
+  private final RequestMatching<Operation> claims = new RequestMatching<>();
   private final Findings findings = new Findings("kv");
 
   private KvChecker(List<Operation> operations, EventHistory eventHistory) {

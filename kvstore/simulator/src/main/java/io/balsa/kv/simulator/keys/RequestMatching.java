@@ -1,6 +1,5 @@
-package io.balsa.examples.chaos.checker;
+package io.balsa.kv.simulator.keys;
 
-import io.balsa.examples.chaos.history.Operation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,17 +13,17 @@ import java.util.TreeMap;
  * candidates, and each of them can explain only one revision. Computes a maximum bipartite matching with augmenting
  * paths. Single-threaded.
  */
-final class RequestMatching {
-  private final Map<Long, List<Operation>> candidates = new TreeMap<>();
-  private final Map<Operation, Long> assigned = new HashMap<>();
+public final class RequestMatching<R> {
+  private final Map<Long, List<R>> candidates = new TreeMap<>();
+  private final Map<R, Long> assigned = new HashMap<>();
 
   /** @param possible all requests with an unknown outcome that would cause exactly the events of this revision */
-  void add(long revision, List<Operation> possible) {
+  public void add(long revision, List<R> possible) {
     candidates.put(revision, possible);
   }
 
   /** Returns the revisions to which a maximum matching assigns no request. */
-  List<Long> unexplained() {
+  public List<Long> unexplained() {
     List<Long> unexplained = new ArrayList<>();
     for (long revision : candidates.keySet()) {
       if (!assign(revision, new HashSet<>())) {
@@ -34,8 +33,8 @@ final class RequestMatching {
     return unexplained;
   }
 
-  private boolean assign(long revision, Set<Operation> visited) {
-    for (Operation candidate : candidates.getOrDefault(revision, List.of())) {
+  private boolean assign(long revision, Set<R> visited) {
+    for (R candidate : candidates.getOrDefault(revision, List.of())) {
       if (visited.add(candidate)) {
         Long holder = assigned.get(candidate);
         if (holder == null || assign(holder, visited)) {

@@ -1,0 +1,103 @@
+package io.balsa.kv.simulator.keys;
+
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/** Clients that read, write and compact keys. They act in bursts, so that few calls suffice for many conflicts. */
+public final class KeysWorkload implements Workload {
+
+  private static final int BURST_PAUSE_MILLIS_MAX = 600;
+
+  private final StoreRun run;
+  private final SplittableRandom random;
+  private final KeySpace space;
+  private final boolean compacts;
+  private final List<KeysClient> clients = new ArrayList<>();
+
+  public KeysWorkload(StoreRun run) {
+    this.run = run;
+    this.random = run.world().random("keys");
+    this.compacts = run.enables("compaction", 70);
+    boolean hasManyKeys = run.enables("many-keys", 4);
+    int valueBytesMax = run.enables("large-values", 8) ? 100 << 10 : 16 << random.nextInt(9);
+    this.space = new KeySpace(random, hasManyKeys ? 1_200 : 6 << random.nextInt(4), valueBytesMax);
+  }
+
+  public KeySpace space() {
+    return space;
+  }
+
+  @Override
+  public List<String> flags() {
+    return run.enables("auto-compaction", 20)
+        ? List.of("--auto-compaction-mode=periodic", "--auto-compaction-retention=2s")
+        : List.of();
+  }
+
+  @Override
+  public void start() {
+    int count = run.clients(2 + random.nextInt(3));
+    for (int i = 1; i <= count; i++) {
+      SimClient client = run.cluster().clients().create("keys" + i);
+      clients.add(
+          new KeysClient(
+              run, random.nextBoolean() ? client : client.requireLeader(), space, random));
+    }
+    grantLease(run.cluster().clients().create("keys"));
+  }
+
+  private void grantLease(SimClient client) {
+    LeaseGrantRequest grant =
+        LeaseGrantRequest.newBuilder()
+            .setID(KeySpace.LEASE)
+            .setTTL(Duration.ofDays(1).toSeconds())
+            .build();
+    client.call(
+        Rpc.LEASE_GRANT,
+        grant,
+        Duration.ofSeconds(3),
+        reply -> {
+          fillFrom(0);
+          burst();
+        });
+  }
+
+  private void fillFrom(int first) {
+    if (first < space.keys().size() && !run.isStopping()) {
+      clients
+          .get(0)
+          .fill(first, RequestRules.TXN_OPS_MAX, () -> fillFrom(first + RequestRules.TXN_OPS_MAX));
+    }
+  }
+
+  private void burst() {
+    if (run.isStopping()) {
+      return;
+    }
+    for (KeysClient client : clients) {
+      run.after(
+          random.nextInt(5_000) * World.MICRO,
+          () -> client.perform(random.nextInt(client.isIdle() ? 6 : 2)));
+    }
+    if (compacts && random.nextInt(4) == 0) {
+      run.after(random.nextInt(20) * World.MILLI, clients.get(0)::compact);
+    }
+    run.after(random.nextInt(BURST_PAUSE_MILLIS_MAX) * World.MILLI, this::burst);
+  }
+
+  @Override
+  public Optional<String> unsettled() {
+    return clients.stream().allMatch(KeysClient::isIdle)
+        ? Optional.empty()
+        : Optional.of("calls of the KV service");
+  }
+}

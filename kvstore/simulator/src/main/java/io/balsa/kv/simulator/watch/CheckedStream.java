@@ -1,0 +1,132 @@
+package io.balsa.kv.simulator.watch;
+
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.simulator.client.SimCall;
+import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.state.history.EventSource;
+import io.balsa.kv.watch.WatchChecker;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** What a member owes to one watch stream. A wrong response causes an {@link AssertionError}. */
+final class CheckedStream {
+
+  /** The watch id of rejections, and of progress responses for the whole stream. */
+  private static final long NO_WATCH = -1;
+
+  private final SimCall call;
+  private final History history;
+  private final EventSource member;
+  private final Deque<Creation> creations = new ArrayDeque<>();
+  private final Map<Long, WatchChecker> watchers = new TreeMap<>();
+  private final Map<Long, Long> startRevisions = new TreeMap<>();
+  private final Set<Long> cancellations = new TreeSet<>();
+
+  /** The revision that a progress response has yet to reach; 0 if none is owed. */
+  private long progressOwed;
+
+  /** @param revision the member's revision when it received the request */
+  private record Creation(WatchCreateRequest request, long revision) {}
+
+  CheckedStream(SimCall call, History history) {
+    this.call = call;
+    this.history = history;
+    this.member = call.member().engine().orElseThrow().context().state().events();
+  }
+
+  void onRequest(WatchRequest request) {
+    if (request.hasCreateRequest()) {
+      creations.add(new Creation(request.getCreateRequest(), member.currentRevision()));
+    } else if (request.hasCancelRequest()) {
+      cancellations.add(request.getCancelRequest().getWatchId());
+    } else if (request.hasProgressRequest()) {
+      progressOwed = member.currentRevision();
+    }
+    excuseProgress();
+  }
+
+  /** As in etcd, a stream gets no progress response without a watch, or with one that starts in the future. */
+  private void excuseProgress() {
+    if (watchers.isEmpty()
+        || startRevisions.values().stream().anyMatch(start -> start > progressOwed)
+        || creations.stream().anyMatch(next -> next.request().getStartRevision() > progressOwed)) {
+      progressOwed = 0;
+    }
+  }
+
+  void onResponse(WatchResponse response) {
+    long revision = response.getHeader().getRevision();
+    long id = response.getWatchId();
+    check(revision <= member.currentRevision(), "it is ahead of its member");
+    if (response.getCreated()) {
+      onCreated(creations.remove(), response);
+    } else if (id == NO_WATCH) {
+      watchers.values().forEach(watcher -> watcher.onProgress(revision));
+      progressOwed = revision >= progressOwed ? 0 : progressOwed;
+    } else {
+      check(watchers.containsKey(id), "there is no such watch");
+      Objects.requireNonNull(watchers.get(id)).onResponse(response);
+      if (response.getCanceled()) {
+        onCanceled(id, response);
+      }
+    }
+  }
+
+  private void onCreated(Creation creation, WatchResponse response) {
+    WatchCreateRequest request = creation.request();
+    long id = response.getWatchId();
+    check(response.getHeader().getRevision() >= creation.revision(), "its revision is outdated");
+    if (response.getCanceled()) {
+      check(!response.getCancelReason().isEmpty(), "it rejects a watch without a reason");
+      return;
+    }
+    check(
+        !watchers.containsKey(id) && (request.getWatchId() == 0 || request.getWatchId() == id),
+        "its id is wrong");
+    // As in etcd, the previous version is lost once the event's revision is compacted.
+    Predicate<Event> mayLackPrevKv =
+        event -> event.getKv().getModRevision() <= member.compactedRevision();
+    watchers.put(
+        id, new WatchChecker("watch " + id, request, response, history::events, mayLackPrevKv));
+    startRevisions.put(id, request.getStartRevision());
+  }
+
+  private void onCanceled(long id, WatchResponse response) {
+    long compacted = response.getCompactRevision();
+    boolean hasReason = cancellations.contains(id) || !response.getCancelReason().isEmpty();
+    check(
+        compacted == 0 ? hasReason : compacted <= member.compactedRevision(),
+        "there is no reason to cancel the watch");
+    watchers.remove(id);
+    startRevisions.remove(id);
+    excuseProgress();
+  }
+
+  /** Describes a response that the member has yet to send. */
+  Optional<String> owed() {
+    if (!creations.isEmpty() || progressOwed > 0) {
+      return Optional.of(
+          call + ": the response to a " + (progressOwed > 0 ? "progress request" : "creation"));
+    }
+    return watchers.values().stream()
+        .flatMap(watcher -> watcher.owedThrough(history.revision()).stream())
+        .findFirst()
+        .map(event -> call + ": revision " + event.getKv().getModRevision());
+  }
+
+  private static void check(boolean condition, String problem) {
+    if (!condition) {
+      throw new AssertionError(problem);
+    }
+  }
+}
