@@ -278,7 +278,7 @@ public final class MemberRestorer {
       throw renameFailed(target, e);
     }
     try {
-      disk.force(target.resolveSibling("."));
+      disk.force(target.resolveSibling(""));
     } catch (IOException e) {
       disk.deleteAll(target); // The rename may not be durable.
       throw renameFailed(target, e);

@@ -4,6 +4,9 @@ import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.keys.KeysOracle;
 import io.balsa.kv.simulator.keys.KeysWorkload;
+import io.balsa.kv.simulator.maintenance.BackupWorkload;
+import io.balsa.kv.simulator.maintenance.CorruptionWorkload;
+import io.balsa.kv.simulator.maintenance.MaintenanceWorkload;
 import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
@@ -40,6 +43,10 @@ final class Workloads {
           sometimes("keys", 65, KeysWorkload::new),
           sometimes("watches", 60, WatchWorkload::new),
 
+          // The operator's tools.
+          sometimes("maintenance", 30, MaintenanceWorkload::new),
+          sometimes("backup", 30, BackupWorkload::new),
+          sometimes("corruption", 6, CorruptionWorkload::new),
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),

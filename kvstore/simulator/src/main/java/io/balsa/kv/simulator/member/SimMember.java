@@ -10,7 +10,6 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimProcess;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,13 +17,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** A machine with its disk, on which one process of a member runs at a time. No method blocks. */
 public final class SimMember {
   public static final Path DATA_DIR = Path.of("/data");
 
-  static final Path STATE_DIR = DATA_DIR.resolve("state");
+  public static final Path STATE_DIR = DATA_DIR.resolve("state");
 
   final SimMembers machines;
   private final String name;
@@ -169,7 +169,7 @@ public final class SimMember {
    *
    * @param snapshot a saved snapshot in either format
    * @param cluster the members of the new cluster, including this one
-   * @return completes when the member can be started. Fails with the tool's exception
+   * @return completes when the member can be started. Fails with the tool's exception, or if the tool is killed
    */
   public CompletableFuture<MemberRestorer.Result> restore(
       byte[] snapshot, boolean standby, List<SimMember> cluster) {
@@ -193,10 +193,12 @@ public final class SimMember {
             (bytes, total) -> {});
     SimProcess tool = machines.world.newProcess(name);
     SimEnvironment environment = new SimEnvironment(this, tool);
-    return CompletableFuture.supplyAsync(
-            () -> runRestore(environment, snapshot, options), tool::spawn)
-        .whenCompleteAsync(
-            (result, failure) -> tool.crash(), exit -> machines.world.after(0, exit));
+    CompletableFuture<MemberRestorer.Result> result =
+        CompletableFuture.supplyAsync(
+            () -> runRestore(environment, snapshot, options), tool::spawn);
+    tool.onCrash(() -> result.cancel(false));
+    return result.whenCompleteAsync(
+        (done, failure) -> tool.crash(), exit -> machines.world.after(0, exit));
   }
 
   /** The tool reads the snapshot from a real file. */
@@ -211,7 +213,7 @@ public final class SimMember {
         Files.delete(file);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      throw new CompletionException(e);
     }
   }
 

@@ -1,0 +1,118 @@
+package io.balsa.kv.simulator.maintenance;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.admin.KeyChange;
+import io.balsa.kv.proto.admin.KeyEntry;
+import io.balsa.kv.proto.admin.KeyHistoryRequest;
+import io.balsa.kv.proto.admin.KeyHistoryResponse;
+import io.balsa.kv.proto.admin.ListKeysRequest;
+import io.balsa.kv.proto.admin.ListKeysResponse;
+import io.balsa.kv.simulator.client.CallOracle;
+import io.balsa.kv.simulator.client.SimCall;
+import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.run.StoreRun;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** Compares the console's folders and histories of keys with the cluster's history. */
+final class BrowsingOracle implements CallOracle {
+  private static final String PROPERTY = "TrueConsole";
+  private static final Comparator<ByteString> ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  private final StoreRun run;
+  private final History history;
+
+  BrowsingOracle(StoreRun run) {
+    this.run = run;
+    this.history = run.cluster().history();
+  }
+
+  @Override
+  public void onSend(SimCall call, Message response) {
+    if (response instanceof ListKeysResponse page) {
+      checkPage(call, (ListKeysRequest) call.request(), page);
+    } else if (response instanceof KeyHistoryResponse changes) {
+      checkChanges(call, (KeyHistoryRequest) call.request(), changes);
+    }
+  }
+
+  /** Each key of the page has exactly one entry, itself or its folder, and each entry has a key. */
+  private void checkPage(SimCall call, ListKeysRequest request, ListKeysResponse page) {
+    Set<KeyEntry> used = new LinkedHashSet<>();
+    for (KeyValue kv :
+        history.range(RestoredState.ALL, RestoredState.ALL, page.getHeader().getRevision())) {
+      ByteString key = kv.getKey();
+      if (key.startsWith(request.getPrefix())
+          && ORDER.compare(key, request.getStart()) >= 0
+          && (page.getNext().isEmpty() || ORDER.compare(key, page.getNext()) < 0)) {
+        List<KeyEntry> entries =
+            page.getEntriesList().stream().filter(entry -> covers(entry, kv)).toList();
+        run.check(entries.size() == 1, PROPERTY, "%s lists %s for %s", call, entries, kv);
+        used.addAll(entries);
+      }
+    }
+    run.check(
+        List.copyOf(used).equals(page.getEntriesList()),
+        PROPERTY,
+        "%s lists %s instead of %s",
+        call,
+        page,
+        used);
+  }
+
+  private static boolean covers(KeyEntry entry, KeyValue kv) {
+    return entry.getFolder()
+        ? kv.getKey().startsWith(entry.getKey())
+        : kv.getKey().equals(entry.getKey()) && kv.getModRevision() == entry.getModRevision();
+  }
+
+  /** The changes are the latest ones, and only compacted changes are missing at their end. */
+  private void checkChanges(SimCall call, KeyHistoryRequest request, KeyHistoryResponse response) {
+    long current = response.getHeader().getRevision();
+    List<KeyChange> all =
+        changes(
+            request.getKey(),
+            request.getBefore() > 0 ? Math.min(current, request.getBefore() - 1) : current);
+    int count = response.getChangesCount();
+    boolean isRight =
+        count <= all.size()
+            && all.subList(0, count).equals(response.getChangesList())
+            && (count == all.size()
+                ? !response.getMore()
+                : response.getMore()
+                    || all.get(count).getRevision() < response.getCompactRevision());
+    run.check(
+        isRight,
+        PROPERTY,
+        "%s answers %s with %s, but the changes are %s",
+        call,
+        request,
+        response,
+        all);
+  }
+
+  private List<KeyChange> changes(ByteString key, long newest) {
+    List<KeyChange> changes = new ArrayList<>();
+    for (long revision = newest; revision > 1; revision--) {
+      if (history.events(revision).stream().anyMatch(event -> event.getKv().getKey().equals(key))) {
+        KeyValue kv = history.get(key, revision);
+        KeyChange.Builder change =
+            KeyChange.newBuilder().setRevision(revision).setDeleted(kv == null);
+        if (kv != null) {
+          change
+              .setVersion(kv.getVersion())
+              .setLease(kv.getLease())
+              .setValueSize(kv.getValue().size());
+        }
+        changes.add(change.build());
+      }
+    }
+    return changes;
+  }
+}

@@ -1,0 +1,126 @@
+package io.balsa.kv.simulator.maintenance;
+
+import static io.balsa.raft.testkit.world.World.MILLI;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.DefragmentRequest;
+import io.balsa.kv.proto.DowngradeRequest;
+import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.HashKVRequest;
+import io.balsa.kv.proto.HashRequest;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.MoveLeaderRequest;
+import io.balsa.kv.proto.StatusRequest;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.proto.admin.KeyHistoryRequest;
+import io.balsa.kv.proto.admin.ListKeysRequest;
+import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** An operator's tools and console, which call the Maintenance and Admin services at any member. */
+public final class MaintenanceWorkload implements Workload {
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+  private static final List<String> VERSIONS = List.of("3.6", "3.6.1", "3.5", "three");
+
+  private final StoreRun run;
+  private final History history;
+  private final SplittableRandom random;
+  private final SimClient client;
+
+  public MaintenanceWorkload(StoreRun run) {
+    this.run = run;
+    this.history = run.cluster().history();
+    this.random = run.random();
+    this.client = run.cluster().clients().create("console");
+    run.cluster().clients().observe(new StatusOracle(run));
+    run.cluster().clients().observe(new BrowsingOracle(run));
+  }
+
+  @Override
+  public void start() {
+    run.every(random.nextLong(100, 400) * MILLI, this::callAny);
+  }
+
+  private void callAny() {
+    if (run.isStopping()) {
+      return;
+    }
+    switch (random.nextInt(12)) {
+      case 0 -> call(Rpc.STATUS, StatusRequest.getDefaultInstance());
+      case 1 -> call(Rpc.CLUSTER_STATUS, ClusterStatusRequest.getDefaultInstance());
+      case 2 -> call(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance());
+      case 3 -> call(Rpc.HASH, HashRequest.getDefaultInstance());
+      case 4 -> downgrade();
+      case 5 -> moveLeader();
+      case 6, 7 -> listKeys();
+      case 8, 9 ->
+          call(
+              Rpc.KEY_HISTORY,
+              KeyHistoryRequest.newBuilder()
+                  .setKey(someKey())
+                  .setBefore(someRevision())
+                  .setLimit(random.nextInt(6))
+                  .build());
+      default -> {
+        HashKVRequest request = HashKVRequest.newBuilder().setRevision(someRevision()).build();
+        run.cluster().members().forEach(member -> call(Rpc.HASH_KV, request));
+      }
+    }
+  }
+
+  private void downgrade() {
+    call(
+        Rpc.DOWNGRADE,
+        DowngradeRequest.newBuilder()
+            .setActionValue(random.nextInt(3))
+            .setVersion(VERSIONS.get(random.nextInt(VERSIONS.size())))
+            .build());
+  }
+
+  private void moveLeader() {
+    List<Member> members = run.cluster().ledger().list().members();
+    if (run.phase() == Phase.FAULTS && !members.isEmpty()) {
+      long target = members.get(random.nextInt(members.size())).getID();
+      call(Rpc.ADMIN_MOVE_LEADER, MoveLeaderRequest.newBuilder().setTargetID(target).build());
+    }
+  }
+
+  private void listKeys() {
+    ByteString key = someKey();
+    call(
+        Rpc.LIST_KEYS,
+        ListKeysRequest.newBuilder()
+            .setPrefix(key.substring(0, random.nextInt(key.size())))
+            .setStart(random.nextInt(3) == 0 ? someKey() : ByteString.EMPTY)
+            .setLimit(random.nextInt(5))
+            .build());
+  }
+
+  private ByteString someKey() {
+    List<Event> events = history.events(random.nextLong(history.revision()) + 1);
+    return events.isEmpty() ? ByteString.copyFromUtf8("missing") : events.get(0).getKv().getKey();
+  }
+
+  private long someRevision() {
+    long oldest = Math.max(1, history.compacted());
+    return switch (random.nextInt(4)) {
+      case 0 -> 0;
+      case 1 -> oldest;
+      default -> random.nextLong(oldest, Math.max(oldest, history.revision()) + 2);
+    };
+  }
+
+  /** The oracles check the response. */
+  private void call(Rpc rpc, Message request) {
+    client.moveOn();
+    client.call(rpc, request, TIMEOUT, reply -> {});
+  }
+}
