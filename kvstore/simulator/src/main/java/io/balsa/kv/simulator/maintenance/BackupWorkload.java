@@ -137,7 +137,7 @@ public final class BackupWorkload implements Workload {
             expected.check(state, bump);
           }
         });
-    if (random.nextInt(3) == 0) {
+    if (random.nextBoolean()) {
       checkDamageIsRefused(machine, backup);
     }
     restore(machine, backup, bump);
@@ -157,6 +157,9 @@ public final class BackupWorkload implements Workload {
   private void checkDamageIsRefused(SimMember machine, Backup backup) {
     byte[] file = backup.file().toByteArray();
     int offset = random.nextInt(file.length);
+    while (file[offset] == 0) {
+      offset = random.nextInt(file.length); // Most of a small file is padding.
+    }
     file[offset] ^= (byte) (1 << random.nextInt(Byte.SIZE));
     // A database of etcd that ends with a whole sector is valid without its hash.
     byte[] damaged =
