@@ -18,11 +18,17 @@ import io.balsa.kv.proto.admin.KeyHistoryRequest;
 import io.balsa.kv.proto.admin.ListKeysRequest;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.model.EntryId;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 /** An operator's tools and console, which call the Maintenance and Admin services at any member. */
@@ -44,9 +50,32 @@ public final class MaintenanceWorkload implements Workload {
     run.cluster().clients().observe(new BrowsingOracle(run));
   }
 
+  /** The check at the start must never refuse a healthy member. */
+  @Override
+  public List<String> flags() {
+    return List.of("--feature-gates=InitialCorruptCheck=" + run.enables("initial-check", 30));
+  }
+
   @Override
   public void start() {
     run.every(random.nextLong(100, 400) * MILLI, this::callAny);
+  }
+
+  /** However a member's compactions were interrupted or combined, they leave the same rows. */
+  @Override
+  public void check() {
+    SimCluster cluster = run.cluster();
+    Map<EntryId, Integer> hashes = new HashMap<>();
+    for (SimMember member : cluster.running()) {
+      KvStateMachine state = member.engine().orElseThrow().context().state();
+      if (!cluster.ledger().isImpaired(cluster.id(member).orElseThrow())
+          && state.compactionDone(state.events().compactedRevision()).isDone()) {
+        int hash = state.hashOfRows();
+        int first = hashes.computeIfAbsent(state.lastApplied(), applied -> hash);
+        run.check(
+            first == hash, "EqualHashes", "%s ends with other rows than another member", member);
+      }
+    }
   }
 
   private void callAny() {

@@ -8,6 +8,7 @@ import io.balsa.kv.state.store.StoreFactory;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.world.World;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -35,6 +36,12 @@ final class SeededLimits {
 
   Duration electionTimeout() {
     return Duration.ofMillis(choose("election", 1000, 500));
+  }
+
+  Path logDir() {
+    return choose("own disk for the log", 0, 0, 0, 1) == 1
+        ? Path.of("/wal")
+        : SimMember.DATA_DIR.resolve("log");
   }
 
   List<String> flags() {
@@ -79,6 +86,7 @@ final class SeededLimits {
     return config
         .appendEntriesMax((int) choose("append entries", usual.appendEntriesMax(), 4))
         .inflightAppendsMax((int) choose("appends in flight", usual.inflightAppendsMax(), 4))
+        .applyEntriesMax((int) choose("apply entries", usual.applyEntriesMax(), 3))
         .snapshotChunkBytes((int) choose("chunk", 32 * KIB, 4 * KIB));
   }
 

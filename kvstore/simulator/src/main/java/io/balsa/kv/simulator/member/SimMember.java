@@ -31,11 +31,13 @@ public final class SimMember {
   private final SimDisk disk;
   private List<String> flags = List.of();
   private @Nullable MemberProcess latest;
+  private Path logDir;
   private long freeBytes = 1L << 40;
 
   SimMember(SimMembers machines, String name) {
     this.machines = machines;
     this.name = name;
+    this.logDir = machines.limits.logDir();
     this.disk = new SimDisk(machines.world, name);
   }
 
@@ -64,6 +66,7 @@ public final class SimMember {
     List<String> all = new ArrayList<>(machines.limits.flags());
     all.add("--name=" + name);
     all.add("--data-dir=" + DATA_DIR);
+    all.add("--wal-dir=" + logDir);
     all.add("--listen-peer-urls=http://0.0.0.0:2380");
     all.add("--initial-advertise-peer-urls=" + peerUrl());
     all.add("--advertise-client-urls=" + clientUrl());
@@ -131,12 +134,13 @@ public final class SimMember {
 
   public void copyDiskFrom(SimMember other) {
     disk.restore(other.disk.copy());
+    logDir = other.logDir;
   }
 
   /** Flips a bit in a file of the log. Returns false if nothing was changed. The member may never read this bit. */
   @CanIgnoreReturnValue
   public boolean damageLog() {
-    return disk.flipBit(file -> file.startsWith(DATA_DIR.resolve("log"))).isPresent();
+    return disk.flipBit(file -> logDir.equals(file.getParent())).isPresent();
   }
 
   /** Damages the flushed state of a stopped member, which its next start detects. Returns false if there is none. */
@@ -191,6 +195,7 @@ public final class SimMember {
             Optional.empty(),
             false,
             (bytes, total) -> {});
+    logDir = DATA_DIR.resolve("log");
     SimProcess tool = machines.world.newProcess(name);
     SimEnvironment environment = new SimEnvironment(this, tool);
     CompletableFuture<MemberRestorer.Result> result =
