@@ -31,6 +31,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
@@ -98,7 +99,7 @@ public final class LocalMember {
     ResourceStack resources = new ResourceStack();
     try {
       return new LocalMember(config, environment, frontends, resources);
-    } catch (StorageException | InvalidConfigException e) {
+    } catch (StorageException | InvalidConfigException | NodeStoppedException e) {
       resources.close();
       throw new StartupException(String.valueOf(e.getMessage()), e);
     } catch (RuntimeException | Error e) {

@@ -1,13 +1,16 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.file.log.ReadOnlyLog;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -36,6 +39,14 @@ public final class FileLogAudit implements AutoCloseable {
   /** Returns whether the directory contains a log, or the remains of one. */
   public static boolean isLog(Disk disk, Path directory) {
     return ReadOnlyLog.isLog(disk, directory);
+  }
+
+  /**
+   * Returns the id that a log got at its creation, as 16 hexadecimal digits. Empty if the directory contains no log, or if
+   * the id is damaged. Takes no lock, and writes nothing.
+   */
+  public static Optional<String> findId(Disk disk, Path directory) throws IOException {
+    return StoreFormatFile.findId(disk, directory);
   }
 
   /** Throws {@link StorageException} if the directory isn't a log, has another format, or is in use. */

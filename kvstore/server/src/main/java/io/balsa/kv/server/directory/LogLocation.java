@@ -1,6 +1,7 @@
 package io.balsa.kv.server.directory;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,6 @@ final class LogLocation {
 
   private static final Pattern TEXT =
       Pattern.compile("id=([0-9a-f]{16})?\npath=(.+)\n", Pattern.DOTALL);
-  private static final Pattern STORE_ID = Pattern.compile("id ([0-9a-f]{16})");
   private static final String DEFAULT_NAME = "log";
 
   private record Recorded(Optional<String> id, Path path) {}
@@ -80,8 +80,9 @@ final class LogLocation {
       return; // Opening the log detects a missing or damaged log, and self-repair replaces it.
     }
     Path last = recorded.map(Recorded::path).orElse(dataDir.resolve(DEFAULT_NAME));
-    Optional<String> expected = recorded.isPresent() ? recorded.get().id() : storeId(last);
-    Optional<String> found = storeId(path);
+    Optional<String> expected =
+        recorded.isPresent() ? recorded.get().id() : FileLogAudit.findId(disk, last);
+    Optional<String> found = FileLogAudit.findId(disk, path);
     if (expected.isEmpty()) {
       if (!last.equals(path)) {
         rejectFiles();
@@ -143,7 +144,7 @@ final class LogLocation {
 
   /** Records the location of the open log. */
   void record() throws IOException {
-    Recorded current = new Recorded(storeId(path), path);
+    Recorded current = new Recorded(FileLogAudit.findId(disk, path), path);
     if (!read().equals(Optional.of(current))) {
       write(current);
     }
@@ -152,16 +153,6 @@ final class LogLocation {
   /** Forgets the id of the log, because a new log will be created at the same location. */
   void forget() throws IOException {
     write(new Recorded(Optional.empty(), path));
-  }
-
-  /** Returns the id of the log in a directory; empty if there is none or its file {@code store} is damaged. */
-  private Optional<String> storeId(Path log) throws IOException {
-    Path store = log.resolve("store");
-    if (!disk.exists(store)) {
-      return Optional.empty();
-    }
-    Matcher id = STORE_ID.matcher(new String(disk.read(store), StandardCharsets.ISO_8859_1));
-    return id.find() ? Optional.of(id.group(1)) : Optional.empty();
   }
 
   private Optional<Recorded> read() throws IOException {

@@ -7,6 +7,7 @@ import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.model.DataCorruptionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,6 +130,24 @@ final class DataDirectoryTest {
     assertWalDirRefused(dir, parent.resolve("empty"), "was last in " + disk);
     DataDirectory.open(dir, SELF, Optional.of(unmounted)).close();
     assertThat(DataDirectory.findLog(dir)).isEqualTo(disk);
+  }
+
+  /** Opening the log must report the damage, so that the member repairs itself. */
+  @Test
+  void logWithDamagedIdIsNotTakenForThatOfAnotherMember() throws IOException {
+    Path dir = parent.resolve("member");
+    Path disk = parent.resolve("disk");
+    try (DataDirectory directory = DataDirectory.open(dir, SELF, Optional.of(disk))) {
+      createLog(directory.log());
+      directory.recordLogLocation();
+    }
+    Path store = disk.resolve("store");
+    Files.writeString(
+        store, Files.readString(store).replaceFirst("id \\w+", "id " + "0".repeat(16)));
+    try (DataDirectory directory = DataDirectory.open(dir, SELF, Optional.of(disk))) {
+      assertThatThrownBy(() -> createLog(directory.log()))
+          .isInstanceOf(DataCorruptionException.class);
+    }
   }
 
   @Test

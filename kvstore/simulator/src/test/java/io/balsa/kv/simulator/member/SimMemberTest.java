@@ -58,6 +58,23 @@ final class SimMemberTest {
     assertThat(revision(first)).isEqualTo(2);
   }
 
+  /** Any exception other than a {@code StartupException} would fail the world. */
+  @Test
+  void firstStartReportsEachDiskErrorAndCanBeRepeated() {
+    for (int call = 1; first.disk().errors() == call - 1; call++) {
+      first.wipe();
+      first.disk().failCall(call);
+      first.start(List.of());
+      assertThat(world.await(() -> first.isReady() || !first.isUp(), MINUTE)).isTrue();
+      first.crash();
+      first.disk().heal();
+      first.restart();
+      assertThat(world.await(first::isReady, MINUTE))
+          .as("after an error in call %d", call)
+          .isTrue();
+    }
+  }
+
   @Test
   void wipedMemberIsRefused() {
     startAll();

@@ -94,7 +94,13 @@ public final class StoreFormatFile {
     return file;
   }
 
-  private Optional<Long> read(Path path) throws IOException {
+  /** Returns the id of the store in a directory, in hexadecimal. Empty if its file is missing or damaged. */
+  public static Optional<String> findId(Disk disk, Path directory) throws IOException {
+    Path store = directory.resolve("store");
+    return disk.exists(store) ? parse(disk, store).map(parts -> parts.group(4)) : Optional.empty();
+  }
+
+  private static Optional<Matcher> parse(Disk disk, Path path) throws IOException {
     String text;
     try (DiskFile file = disk.open(path, Disk.Access.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
@@ -107,6 +113,14 @@ public final class StoreFormatFile {
     }
     boolean checked = parts.group(5) != null;
     if (checked && Integer.parseUnsignedInt(parts.group(5), 16) != checksum(parts.group(1))) {
+      return Optional.empty();
+    }
+    return Optional.of(parts);
+  }
+
+  private Optional<Long> read(Path path) throws IOException {
+    Matcher parts = parse(disk, path).orElse(null);
+    if (parts == null) {
       return Optional.empty();
     }
     if (!parts.group(2).equals(kind.name())) {
@@ -125,7 +139,7 @@ public final class StoreFormatFile {
               + kind.format()
               + UNCHANGED);
     }
-    return checked && parts.group(4) != null
+    return parts.group(5) != null && parts.group(4) != null
         ? Optional.of(Long.parseUnsignedLong(parts.group(4), 16))
         : Optional.empty();
   }
