@@ -4,6 +4,8 @@ import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.keys.KeysOracle;
 import io.balsa.kv.simulator.keys.KeysWorkload;
+import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.maintenance.BackupWorkload;
 import io.balsa.kv.simulator.maintenance.CorruptionWorkload;
 import io.balsa.kv.simulator.maintenance.MaintenanceWorkload;
@@ -18,6 +20,7 @@ import io.balsa.kv.simulator.oracle.RevisionOracle;
 import io.balsa.kv.simulator.oracle.StateOracle;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.simulator.standby.StandbyWorkload;
 import io.balsa.kv.simulator.watch.WatchOracle;
 import io.balsa.kv.simulator.watch.WatchWorkload;
 import java.util.List;
@@ -42,11 +45,15 @@ final class Workloads {
           // Clients.
           sometimes("keys", 65, KeysWorkload::new),
           sometimes("watches", 60, WatchWorkload::new),
+          sometimes("leases", 35, LeaseWorkload::new),
+          sometimes("locks", 35, LockWorkload::new),
+          sometimes("standby", 12, StandbyWorkload::new),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
           sometimes("backup", 30, BackupWorkload::new),
           sometimes("corruption", 6, CorruptionWorkload::new),
+
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),
