@@ -11,6 +11,8 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.SnapshotStore;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -155,6 +157,10 @@ final class SnapshotReceiver {
 
   private void accept(Incoming incoming, InstallSnapshotRequest request) {
     if (request.offset() != incoming.acceptedOffset || incoming.isComplete) {
+      if (request.offset() > incoming.acceptedOffset
+          && incoming.early.size() < host.config().inflightChunksMax()) {
+        incoming.early.put(request.offset(), request);
+      }
       if (incoming.committed || incoming.writtenOffset > 0) {
         respond(incoming.from, incoming.term, incoming.id, incoming.writtenOffset);
       }
@@ -162,6 +168,10 @@ final class SnapshotReceiver {
       incoming.acceptedOffset += request.chunk().size();
       incoming.isComplete = request.last();
       writes.add(() -> write(incoming, request));
+      InstallSnapshotRequest next = incoming.early.remove(incoming.acceptedOffset);
+      if (next != null) {
+        accept(incoming, next);
+      }
     }
   }
 
@@ -211,6 +221,10 @@ final class SnapshotReceiver {
     private final long term;
     private final long id;
     private final SnapshotMeta meta;
+
+    /** Chunks that have overtaken others, by offset. Dropping one would stall the sender for an election timeout. */
+    private final Map<Long, InstallSnapshotRequest> early = new HashMap<>();
+
     private long lastChunkAt;
     private long acceptedOffset;
     private boolean isComplete;

@@ -24,6 +24,7 @@ import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.balsa.raft.testkit.simulator.RegisterMap;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -78,29 +79,49 @@ final class RareCallsTest {
   void takeSnapshotCompletesAfterAnAbandonedTransfer() {
     RaftNode<?> a = open(A, new RegisterMap(), A);
     a.awaitLeader(MINUTE);
-    Message firstChunk =
-        new Message.InstallSnapshotRequest(
-            a.status().term(),
-            new SnapshotMeta(
-                new EntryId(1, 1), new MembershipEntry(EntryId.ZERO, a.status().membership())),
-            1,
-            0,
-            Bytes.ofLong(1),
-            false);
+    var unused = sendChunks(a, 0);
+    var snapshot = a.takeSnapshot();
+    runtime.advance(MINUTE.multipliedBy(2));
+    assertThat(snapshot).isCompleted();
+  }
+
+  @Test
+  void reorderedChunksOfASnapshotNeedNoRetransmission() {
+    RaftNode<?> a = open(A, new RegisterMap(), A);
+    a.awaitLeader(MINUTE);
+
+    assertThat(sendChunks(a, 0, 24, 16, 8)).endsWith(32L);
+  }
+
+  /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
+  private List<Long> sendChunks(RaftNode<?> a, long... offsets) {
+    List<Long> acknowledged = new ArrayList<>();
     Transport peer = network.transport(B);
     peer.start(
         new Transport.Inbound() {
           @Override
-          public void onMessages(NodeId from, List<GroupMessage> messages) {}
+          public void onMessages(NodeId from, List<GroupMessage> messages) {
+            for (GroupMessage each : messages) {
+              if (each.message() instanceof Message.InstallSnapshotResponse response) {
+                acknowledged.add(response.nextOffset());
+              }
+            }
+          }
 
           @Override
           public void onPeerUnreachable(NodeId node) {}
         });
-    peer.send(A, List.of(new GroupMessage(GroupId.DEFAULT, firstChunk)));
+    SnapshotMeta meta =
+        new SnapshotMeta(
+            new EntryId(1, 1), new MembershipEntry(EntryId.ZERO, a.status().membership()));
+    for (long offset : offsets) {
+      Message chunk =
+          new Message.InstallSnapshotRequest(
+              a.status().term(), meta, 1, offset, Bytes.ofLong(1), false);
+      peer.send(A, List.of(new GroupMessage(GroupId.DEFAULT, chunk)));
+    }
     runtime.runDueTasks();
-    var snapshot = a.takeSnapshot();
-    runtime.advance(MINUTE.multipliedBy(2));
-    assertThat(snapshot).isCompleted();
+    return acknowledged;
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {
