@@ -12,6 +12,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.simulator.client.Receiver;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
@@ -149,7 +150,9 @@ final class KeysClient {
       call(Rpc.RANGE, request, then);
       return;
     }
-    SimCall stream = client.open(Rpc.RANGE_STREAM, Receiver.of(chunk -> {}, status -> then.run()));
+    openCalls++;
+    SimCall stream =
+        client.open(Rpc.RANGE_STREAM, Receiver.of(chunk -> {}, status -> onEnd(status, then)));
     stream.send(request);
     stream.halfClose();
     if (random.nextBoolean()) {
@@ -229,22 +232,23 @@ final class KeysClient {
 
   private void call(Rpc rpc, Message request, Runnable then) {
     openCalls++;
-    client.call(
-        rpc,
-        request,
-        timeout(),
-        reply -> {
-          openCalls--;
-          if (reply.status().code() != Code.UNAVAILABLE) {
-            then.run();
-          }
-        });
+    client.call(rpc, request, timeout(), reply -> onEnd(reply.status(), then));
   }
 
-  /** Some calls are abandoned while they run, and some wait for the member's own timeout. */
+  private void onEnd(CallStatus status, Runnable then) {
+    openCalls--;
+    if (status.code() != Code.UNAVAILABLE) {
+      then.run();
+    }
+  }
+
+  /** Some calls are abandoned while they run, and some outlast the run unless the member ends them. */
   private Duration timeout() {
-    return Duration.ofMillis(
-        random.nextInt(3) == 0 ? 10_000 : random.nextInt(6) == 0 ? 1 + random.nextInt(10) : 500);
+    return switch (random.nextInt(8)) {
+      case 0 -> Duration.ofMillis(1 + random.nextInt(10));
+      case 1, 2, 3 -> Duration.ofMillis(500);
+      default -> Duration.ofHours(1);
+    };
   }
 
   private long revision() {

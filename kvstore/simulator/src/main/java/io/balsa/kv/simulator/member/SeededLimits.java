@@ -1,6 +1,8 @@
 package io.balsa.kv.simulator.member;
 
 import io.balsa.kv.lease.LeaseConfig;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateLimits;
@@ -74,6 +76,11 @@ final class SeededLimits {
       }
 
       @Override
+      public ClientMemory clients(ClientMemory memory) {
+        return tuneClients(memory);
+      }
+
+      @Override
       public LeaseConfig leases(LeaseConfig config) {
         return tuneLeases(config);
       }
@@ -106,6 +113,15 @@ final class SeededLimits {
             choose("hash interval", usual.hashInterval(), 2, 5, 20)),
         config.openFilesMax(),
         stores);
+  }
+
+  private ClientMemory tuneClients(ClientMemory usual) {
+    return new ClientMemory(
+        new MemoryBudget(choose("responses", usual.responses().bytesMax(), 256 * KIB, 1024 * KIB)),
+        usual.requests(),
+        new MemoryBudget(choose("watches", usual.watches().bytesMax(), 32 * KIB)),
+        usual.leases(),
+        usual.rejections());
   }
 
   private WatchConfig tuneWatch(WatchConfig usual) {
