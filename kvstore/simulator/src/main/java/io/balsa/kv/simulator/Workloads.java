@@ -2,6 +2,7 @@ package io.balsa.kv.simulator;
 
 import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
+import io.balsa.kv.simulator.keys.CompactionOracle;
 import io.balsa.kv.simulator.keys.KeysOracle;
 import io.balsa.kv.simulator.keys.KeysWorkload;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
@@ -39,6 +40,7 @@ final class Workloads {
           always("revisions", RevisionOracle::new),
           always("liveness", LivenessOracle::new),
           always("serializability", KeysOracle::new),
+          always("compactions", CompactionOracle::new),
           always("watch-events", WatchOracle::new),
           // Clients that exclude others.
 

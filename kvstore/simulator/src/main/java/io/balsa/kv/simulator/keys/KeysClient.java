@@ -171,7 +171,7 @@ final class KeysClient {
     call(Rpc.TXN, txn.build(), then);
   }
 
-  /** Sends a request that is invalid, or that changes a key twice in one of the ways that etcd permits. */
+  /** Sends a request that is invalid, is large, or changes a key twice in one of the ways that etcd permits. */
   private void sendUnusual(Runnable then) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     RequestOp.Builder op = txn.addSuccessBuilder();
@@ -184,7 +184,14 @@ final class KeysClient {
               Collections.nCopies(
                   RequestRules.TXN_OPS_MAX + 1, op.setRequestRange(KeySpace.ALL.range()).build()));
       case 3 -> op.clear();
-      case 4, 5, 6, 7 -> {
+      case 4 -> {
+        // With large values, the write succeeds although its response exceeds the member's memory.
+        op.setRequestRange(KeySpace.ALL.range());
+        txn.addAllSuccess(Collections.nCopies(4, op.build()))
+            .addSuccessBuilder()
+            .setRequestDeleteRange(space.delete());
+      }
+      case 5, 6, 7 -> {
         op.getRequestTxnBuilder().addSuccessBuilder().setRequestPut(put);
         txn.addSuccessBuilder()
             .getRequestTxnBuilder()

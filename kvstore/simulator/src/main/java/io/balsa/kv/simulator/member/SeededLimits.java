@@ -119,7 +119,7 @@ final class SeededLimits {
     return new ClientMemory(
         new MemoryBudget(choose("responses", usual.responses().bytesMax(), 256 * KIB, 1024 * KIB)),
         usual.requests(),
-        new MemoryBudget(choose("watches", usual.watches().bytesMax(), 32 * KIB)),
+        new MemoryBudget(choose("watches", usual.watches().bytesMax(), 12 * KIB)),
         usual.leases(),
         usual.rejections());
   }

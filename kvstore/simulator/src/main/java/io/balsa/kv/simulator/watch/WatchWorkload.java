@@ -1,10 +1,16 @@
 package io.balsa.kv.simulator.watch;
 
 import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.WatchCreateRequest;
+import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.simulator.client.Receiver;
+import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.history.History;
 import io.balsa.kv.simulator.keys.KeysWorkload;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.testkit.world.World;
@@ -13,7 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Clients that create and cancel watches with all options, request progress, and read slowly. See {@link WatchOracle}. */
-public final class WatchWorkload implements Workload {
+public final class WatchWorkload implements Workload, MemberListener {
 
   private final StoreRun run;
   private final SplittableRandom random;
@@ -43,6 +49,18 @@ public final class WatchWorkload implements Workload {
         .history()
         .addListener((revision, events) -> run.after(World.MICRO << random.nextInt(13), this::act));
     run.every(World.SECOND / 2, this::act);
+    run.cluster().addListener(this);
+  }
+
+  /** Opens a watch that stays with its member through partitions and snapshots, and never wakes the hub with a request. */
+  @Override
+  public void onReady(MemberProcess process) {
+    if (random.nextInt(3) > 0 && !run.isStopping()) {
+      SimClient client = run.cluster().clients().create("mirror").pin(process.member());
+      SimCall stream = client.open(Rpc.WATCH, Receiver.of(response -> {}, status -> {}));
+      stream.send(WatchRequest.newBuilder().setCreateRequest(KeySpan.ALL.watch()).build());
+      stream.halfClose();
+    }
   }
 
   private void act() {
