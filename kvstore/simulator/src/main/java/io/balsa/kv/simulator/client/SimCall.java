@@ -21,7 +21,6 @@ public final class SimCall {
   private final Receiver<Message> receiver;
   private final @Nullable String user;
   private final @Nullable String token;
-  private final long startNanos;
   private final Deque<Runnable> unread = new ArrayDeque<>(2);
 
   /** Null if the member's port was closed. */
@@ -41,7 +40,6 @@ public final class SimCall {
     this.receiver = receiver;
     this.user = client.user();
     this.token = client.token();
-    this.startNanos = clients.world().now();
   }
 
   void start() {
@@ -184,10 +182,6 @@ public final class SimCall {
   /** Returns the request that was sent last. */
   public Message request() {
     return Objects.requireNonNull(request, "the call has sent no request");
-  }
-
-  public long startNanos() {
-    return startNanos;
   }
 
   @Override

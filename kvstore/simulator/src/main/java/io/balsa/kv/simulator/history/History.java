@@ -31,7 +31,7 @@ public final class History {
   private final World world;
 
   /** Starts with revision 1, the empty store. */
-  private final List<Revision> revisions = new ArrayList<>(List.of(new Revision(List.of(), 0)));
+  private final List<List<Event>> revisions = new ArrayList<>(List.of(List.of()));
 
   /** The versions of each key by their revision. A tombstone has the version number 0. */
   private final NavigableMap<ByteString, NavigableMap<Long, KeyValue>> versions =
@@ -44,8 +44,6 @@ public final class History {
   public interface Listener {
     void onRevision(long revision, List<Event> events);
   }
-
-  private record Revision(List<Event> events, long appliedNanos) {}
 
   public History(World world) {
     this.world = world;
@@ -111,7 +109,7 @@ public final class History {
           .computeIfAbsent(event.getKv().getKey(), key -> new TreeMap<>())
           .put(revision, event.getKv());
     }
-    revisions.add(new Revision(events, world.now()));
+    revisions.add(events);
     listeners.forEach(listener -> listener.onRevision(revision, events));
   }
 
@@ -156,12 +154,7 @@ public final class History {
 
   /** Returns the events of a revision, with their {@code prev_kv}. */
   public List<Event> events(long revision) {
-    return revisions.get((int) revision - 1).events();
-  }
-
-  /** Returns the world's time at which a revision was first applied. */
-  public long appliedNanos(long revision) {
-    return revisions.get((int) revision - 1).appliedNanos();
+    return revisions.get((int) revision - 1);
   }
 
   /** Returns a key as it was at a revision; null if it didn't exist. */
@@ -184,14 +177,5 @@ public final class History {
   private static @Nullable KeyValue at(NavigableMap<Long, KeyValue> ofKey, long revision) {
     Map.Entry<Long, KeyValue> entry = ofKey.floorEntry(revision);
     return entry == null || entry.getValue().getVersion() == 0 ? null : entry.getValue();
-  }
-
-  /** Returns the history of a cluster that is restored from a backup at this revision. */
-  public History fork(long revision) {
-    History copy = new History(world);
-    for (long next = 2; next <= revision; next++) {
-      copy.append(new RevisionEvents(next, events(next)));
-    }
-    return copy;
   }
 }

@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.keys;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.testkit.world.World;
@@ -27,8 +28,8 @@ public final class KeysWorkload implements Workload {
     this.run = run;
     this.random = run.world().random("keys");
     this.compacts = run.enables("compaction", 70);
-    boolean hasManyKeys = run.enables("many-keys", 4);
-    int valueBytesMax = run.enables("large-values", 8) ? 100 << 10 : 16 << random.nextInt(9);
+    boolean hasManyKeys = run.enables("many-keys", 2);
+    int valueBytesMax = run.enables("large-values", 4) ? 100 << 10 : 16 << random.nextInt(9);
     this.space = new KeySpace(random, hasManyKeys ? 1_200 : 6 << random.nextInt(4), valueBytesMax);
   }
 
@@ -88,10 +89,11 @@ public final class KeysWorkload implements Workload {
           random.nextInt(5_000) * World.MICRO,
           () -> client.perform(random.nextInt(client.isIdle() ? 6 : 2)));
     }
-    if (compacts && random.nextInt(4) == 0) {
+    if (compacts && random.nextInt(3) == 0) {
       run.after(random.nextInt(20) * World.MILLI, clients.get(0)::compact);
     }
-    run.after(random.nextInt(BURST_PAUSE_MILLIS_MAX) * World.MILLI, this::burst);
+    int slowdown = run.phase() == Phase.FAULTS ? 1 : 3;
+    run.after(random.nextInt(BURST_PAUSE_MILLIS_MAX) * World.MILLI * slowdown, this::burst);
   }
 
   @Override
