@@ -50,10 +50,13 @@ public final class MaintenanceWorkload implements Workload {
     run.cluster().clients().observe(new BrowsingOracle(run));
   }
 
-  /** The check at the start must never refuse a healthy member. */
+  /** Optional features. The check at the start must never refuse a healthy member. */
   @Override
   public List<String> flags() {
-    return List.of("--feature-gates=InitialCorruptCheck=" + run.enables("initial-check", 30));
+    return List.of(
+        "--feature-gates=InitialCorruptCheck=" + run.enables("initial-check", 30),
+        "--balsa-serve-after-replay=" + run.enables("serve-after-replay", 30),
+        "--balsa-metrics-prefixes=~/,lock/");
   }
 
   @Override
