@@ -46,7 +46,7 @@ public record NodeId(String value) implements Comparable<NodeId> {
 
   @Override
   public int compareTo(NodeId other) {
-    return value.compareTo(other.value);
+    return this == other ? 0 : value.compareTo(other.value);
   }
 
   @Override
