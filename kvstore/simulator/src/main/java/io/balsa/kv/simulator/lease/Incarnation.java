@@ -25,6 +25,12 @@ final class Incarnation {
   /** The latest time at which a renewal was received or answered. */
   long renewedNanos;
 
+  /** The remaining TTL in the replicated state; 0 if there is no checkpoint. */
+  long checkpointSeconds;
+
+  /** The last entry of the batch that has set {@link #checkpointSeconds}. */
+  long checkpointIndex;
+
   Incarnation(LeaseRecord lease, long now) {
     this.id = lease.id();
     this.ttlSeconds = lease.grantedTtlSeconds();

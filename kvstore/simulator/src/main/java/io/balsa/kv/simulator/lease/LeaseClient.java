@@ -79,7 +79,9 @@ final class LeaseClient {
             if (!run.isStopping()) {
               stalls.strike(60);
               use(id);
-              use(id);
+              if (random.nextBoolean()) {
+                revoke(id);
+              }
             }
           });
     }
@@ -100,12 +102,15 @@ final class LeaseClient {
           keepAlive.renew(left == 2 ? id : IDS[random.nextInt(IDS.length)]);
         }
       }
-      default -> {
-        call(Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(id));
-        if (random.nextInt(4) > 0) {
-          run.after(random.nextInt(3_000) * MICRO, () -> grant(id));
-        }
-      }
+      default -> revoke(id);
+    }
+  }
+
+  /** Usually grants the id again at once. */
+  private void revoke(long id) {
+    call(Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(id));
+    if (random.nextInt(4) > 0) {
+      run.after(random.nextInt(3_000) * MICRO, () -> grant(id));
     }
   }
 

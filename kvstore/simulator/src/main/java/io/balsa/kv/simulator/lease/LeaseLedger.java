@@ -8,7 +8,6 @@ import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
-import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -83,7 +82,7 @@ public final class LeaseLedger implements MemberListener {
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     KvStateMachine state = engine.context().state();
-    MemberLeases leases = new MemberLeases(process.member(), state.leases());
+    MemberLeases leases = new MemberLeases(process.member(), state);
     leases.onRestored();
     state.addListener(leases);
   }
@@ -127,18 +126,18 @@ public final class LeaseLedger implements MemberListener {
   /** The leases in the state of one member, which may lag behind the ledger. */
   private final class MemberLeases implements ApplyListener {
     private final SimMember member;
-    private final LeaseView view;
+    private final KvStateMachine state;
     private final Map<Long, Incarnation> applied = new HashMap<>();
 
-    MemberLeases(SimMember member, LeaseView view) {
+    MemberLeases(SimMember member, KvStateMachine state) {
       this.member = member;
-      this.view = view;
+      this.state = state;
     }
 
     @Override
     public void onRestored() {
       applied.clear();
-      view.all().forEach(lease -> applied.put(lease.id(), findOrBegin(lease)));
+      state.leases().all().forEach(lease -> applied.put(lease.id(), findOrBegin(lease)));
       publish();
     }
 
@@ -150,6 +149,16 @@ public final class LeaseLedger implements MemberListener {
     public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
       applied.put(lease.id(), findOrBegin(lease));
       publish();
+    }
+
+    @Override
+    public void onLeaseCheckpointed(long id, long remainingSeconds) {
+      Incarnation lease = Objects.requireNonNull(applied.get(id));
+      long index = state.lastApplied().index();
+      if (index >= lease.checkpointIndex) {
+        lease.checkpointIndex = index;
+        lease.checkpointSeconds = remainingSeconds;
+      }
     }
 
     @Override

@@ -70,6 +70,7 @@ public final class LeaseOracle implements Workload {
     run.cluster().clients().observe(responses);
     history.addListener((revision, events) -> events.forEach(this::checkKey));
     run.every(250 * MILLI, this::checkLiveness);
+    run.every(100 * MILLI, () -> ledger.existing().forEach(this::checkCheckpoint));
   }
 
   /** Records that all leases have their full TTL from now on. */
@@ -89,10 +90,17 @@ public final class LeaseOracle implements Workload {
     run.check(
         !hasExactClocks || endNanos >= promisedNanos,
         "NoLeaseEndsEarly",
-        "%s ends at %d ms, but was promised until %d ms",
+        "%s can end at %d ms, but was promised until %d ms",
         lease,
         endNanos / MILLI,
         promisedNanos / MILLI);
+  }
+
+  /** A new leader may continue from the checkpoint at any time. */
+  private void checkCheckpoint(Incarnation lease) {
+    if (lease.checkpointSeconds > 0) {
+      checkEnd(lease, run.now() + lease.checkpointSeconds * SECOND, lease.promisedNanos);
+    }
   }
 
   private void onEnded(Incarnation lease) {

@@ -169,7 +169,7 @@ final class LeaseResponses implements CallOracle {
           request.call(),
           request.id(),
           request.nanos() / MILLI,
-          MessageText.of(answer),
+          answer instanceof Message ? MessageText.of(answer) : answer,
           ledger.since(request.id(), request.nanos()));
     }
   }

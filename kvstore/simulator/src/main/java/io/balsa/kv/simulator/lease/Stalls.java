@@ -11,15 +11,14 @@ import java.util.SplittableRandom;
 
 /** Stalls a thread just before a call, which widens the gaps between a member's look-ups and its commands. */
 public final class Stalls {
-  private static final List<String> LANES =
-      List.of("balsa-apply", "balsa-apply", "balsa-log", "lessor");
-
   private final StoreRun run;
+  private final List<String> lanes;
   private final SplittableRandom random;
   private final boolean isEnabled;
 
-  public Stalls(StoreRun run) {
+  public Stalls(StoreRun run, String... lanes) {
     this.run = run;
+    this.lanes = List.of(lanes);
     this.random = run.world().random("stalls at calls");
     this.isEnabled = run.enables("stalls-at-calls", 60);
   }
@@ -32,7 +31,7 @@ public final class Stalls {
           random.nextInt(3) > 0
               ? run.cluster().leader()
               : Optional.of(members.get(random.nextInt(members.size())));
-      String lane = LANES.get(random.nextInt(LANES.size()));
+      String lane = lanes.get(random.nextInt(lanes.size()));
       victim
           .flatMap(SimMember::process)
           .ifPresent(process -> process.runtime().stall(lane, random.nextInt(100, 700) * MILLI));

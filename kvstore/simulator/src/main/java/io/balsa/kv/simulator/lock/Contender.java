@@ -96,6 +96,9 @@ final class Contender {
 
   private void acquire() {
     activity = "waits for the lock";
+    if (random.nextInt(10) == 0) {
+      within(200, () -> revoke(() -> {}));
+    }
     if (lease != 0 && random.nextInt(5) == 0) {
       call(acquisition(), acquisitionRequest(), shortTimeout(), reply -> {});
       client.moveOn();
@@ -188,19 +191,23 @@ final class Contender {
     if (lease == 0) {
       beginSession();
     } else if (run.isStopping() || random.nextInt(8) == 0) {
-      call(
-          Rpc.LEASE_REVOKE,
-          LeaseRevokeRequest.newBuilder().setID(lease),
-          TIMEOUT,
-          reply -> beginSession());
+      revoke(this::beginSession);
     } else {
       acquire();
     }
   }
 
+  private void revoke(Runnable next) {
+    call(
+        Rpc.LEASE_REVOKE,
+        LeaseRevokeRequest.newBuilder().setID(lease),
+        TIMEOUT,
+        reply -> next.run());
+  }
+
   private void call(
       Rpc rpc, Message.Builder request, Duration timeout, Consumer<Reply<Message>> done) {
-    stalls.strike(4);
+    stalls.strike(8);
     client.call(rpc, request.build(), timeout, done);
   }
 

@@ -53,7 +53,7 @@ public final class LockWorkload implements Workload {
     queues.history().addListener((revision, events) -> events.forEach(locks::onEvent));
     run.every(100 * MILLI, elections::checkObservers);
 
-    Stalls stalls = new Stalls(run);
+    Stalls stalls = new Stalls(run, "balsa-apply", "kv-read", "watch-hub");
     for (int i = run.clients(random.nextInt(2, 5)); i > 0; i--) {
       Contender contender =
           new Contender(run, clients.create("lock" + i), NAME, random.nextBoolean(), stalls);

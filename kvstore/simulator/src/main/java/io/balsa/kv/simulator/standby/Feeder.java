@@ -47,7 +47,7 @@ final class Feeder {
     this.client = run.cluster().clients().create(name);
     this.staleClient = run.cluster().clients().create("stale-" + name);
     this.random = run.world().random("feeder");
-    this.stalls = new Stalls(run);
+    this.stalls = new Stalls(run, "balsa-apply", "balsa-log");
   }
 
   /** Returns whether the cluster has answered that it is promoted. */
