@@ -37,6 +37,12 @@ final class LeaseExpiryQueue {
     /** Whether the log may contain this lease's checkpoint, which the next renewal must clear; see {@link Lessor}. */
     boolean isCheckpointed;
 
+    /**
+     * The number of renewals that are clearing the checkpoint. No new one is proposed meanwhile, because it would follow
+     * their commands in the log. Each of them schedules the next checkpoint when it ends.
+     */
+    int clearingRenewals;
+
     /** Renewals that arrived after the deadline, and are answered when this incarnation has ended. */
     private List<CompletableFuture<Void>> lateRenewals = List.of();
 
@@ -135,14 +141,6 @@ final class LeaseExpiryQueue {
     }
   }
 
-  /**
-   * Cancels the next checkpoint of a lease. Must be called before the lessor proposes to clear the lease's checkpoint.
-   * Otherwise, the log could contain a new checkpoint after the command that clears the old one.
-   */
-  void cancelCheckpoint(Lease lease) {
-    checkpoints.remove(lease);
-  }
-
   @Nullable Lease get(long id) {
     return leases.get(id);
   }
@@ -210,7 +208,7 @@ final class LeaseExpiryQueue {
     for (Lease lease : due) {
       checkpoints.remove(lease);
       long remaining = LeaseConfig.ceilSeconds(remainingMillis(lease, now));
-      if (remaining > 0) {
+      if (remaining > 0 && lease.clearingRenewals == 0) {
         lease.isCheckpointed = true;
         scheduleCheckpoint(lease, now);
         batch.add(lease.seen(remaining));

@@ -272,7 +272,7 @@ public final class Lessor implements ApplyListener {
     CompletableFuture<Outcome<KvResult>> logged;
     synchronized (checkpointOrder) {
       synchronized (lock) {
-        queueOf(term).cancelCheckpoint(lease);
+        lease.clearingRenewals++;
       }
       logged = replica.propose(checkpointCommand(List.of(lease.seen(0)), term));
     }
@@ -287,6 +287,7 @@ public final class Lessor implements ApplyListener {
 
   private CompletableFuture<Long> renewAfterClearing(Lease lease, long term, boolean committed) {
     synchronized (lock) {
+      lease.clearingRenewals--;
       LeaseExpiryQueue queue = queueOf(term);
       if (queue.get(lease.id) == lease) {
         if (committed && !lease.isExpired) {

@@ -352,6 +352,29 @@ class LessorTest {
   }
 
   @Test
+  void noCheckpointFollowsARenewalThatIsStillClearing() {
+    lead();
+    grant(7, 3600);
+    advance(Duration.ofMinutes(6).toMillis());
+    replica.holdProposals(true);
+    CompletableFuture<Void> first =
+        lessor
+            .renew(7, PERMITTED)
+            .thenRun(
+                () -> {
+                  replica.holdProposals(true);
+                  advance(Duration.ofMinutes(6).toMillis());
+                });
+    CompletableFuture<Long> delayed = lessor.renew(7, PERMITTED);
+    replica.holdProposals(false);
+    CompletableFuture<Long> last = lessor.renew(7, PERMITTED);
+    replica.holdProposals(false);
+    assertThat(CompletableFuture.allOf(first, delayed, last)).isCompleted();
+    lead();
+    assertThat(lessor.timeToLive(7).join()).hasValue(new TimeToLive(3601, 3600));
+  }
+
+  @Test
   void checkpointOfEarlierTermHasNoEffect() {
     lead();
     grant(7, 3600);
