@@ -1,0 +1,38 @@
+package io.balsa.kv.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.simulator.fault.Faults;
+import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lock.LockWorkload;
+import io.balsa.kv.simulator.operator.Caretaker;
+import io.balsa.kv.simulator.oracle.LivenessOracle;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.standby.StandbyWorkload;
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.world.World;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+final class FeatureSeedsTest {
+  @Test
+  void promotedStandbyServesLeasesAndLocks() {
+    Set<String> reached = new TreeSet<>();
+    for (long seed = 1; seed <= 3; seed++) {
+      try (World world = new World(seed)) {
+        StoreRun run = new StoreRun(world, RunScope.FULL);
+        run.add(new LivenessOracle(run));
+        run.add(new LeaseWorkload(run));
+        run.add(new LockWorkload(run));
+        run.add(new StandbyWorkload(run));
+        run.add(new Caretaker(run));
+        run.add(new Faults(run));
+        run.execute();
+        reached.addAll(world.reached().keySet());
+      }
+    }
+    assertThat(reached)
+        .contains("lease renewed", "lease expired", "lock granted", "leader observed");
+  }
+}
