@@ -43,8 +43,9 @@ public final class CopiesOracle implements Workload, MemberListener {
                     ledger.isImpaired(voter)
                         || ledger.status(voter).map(NodeStatus::persistedIndex).orElse(0L) >= index)
             .count();
+    // A restore writes entry 1 to all disks, also to those of members that have yet to start.
     run.check(
-        index == 0 || copies >= majorityOf(voters.size()),
+        index <= 1 || copies >= majorityOf(voters.size()),
         PROPERTY,
         "entry %d is committed, but only %d voters have it\n%s",
         index,
