@@ -172,7 +172,7 @@ public final class SelfRepair {
         directory.markRemoved();
         throw new RemovedException(config.dataDir());
       }
-      RepairRecord.PendingRepair repair = pending.orElseGet(() -> newRepair(self, members, damage));
+      RepairRecord.PendingRepair repair = pending.orElseGet(() -> newRepair(self, damage));
       if (contains(members, self.member())) {
         repairRecord.begin(repair);
         becomeReplacement(directory, repair, replace(self, repair, members, port));
@@ -277,14 +277,9 @@ public final class SelfRepair {
     throw onTimeout.apply(String.join("; ", failures));
   }
 
-  private RepairRecord.PendingRepair newRepair(
-      MemberIdentity self, MembersResponse members, String damage) {
-    Member old =
-        members.getMembersList().stream()
-            .filter(member -> member.getID() == self.member().value())
-            .findFirst()
-            .orElseThrow();
-    MemberId replacement = MemberId.ofAdded(old.getPeerURLsList(), now().getEpochSecond());
+  /** The new id is random, because finding it in the member list must prove that this very request was accepted. */
+  private RepairRecord.PendingRepair newRepair(MemberIdentity self, String damage) {
+    MemberId replacement = new MemberId(runtime.secureRandom().nextLong());
     return new RepairRecord.PendingRepair(self.member(), replacement, damage);
   }
 

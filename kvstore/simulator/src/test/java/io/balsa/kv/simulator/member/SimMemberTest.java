@@ -76,6 +76,20 @@ final class SimMemberTest {
   }
 
   @Test
+  void damagedCopyDoesNotTakeTheNewIdOfItsOriginal() {
+    startAll();
+    put(0);
+    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
+    first.damageState();
+    SimMember copy = machines.create("copy");
+    copy.copyDiskFrom(first);
+    first.restart();
+    copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
+    assertThat(world.await(() -> first.isReady() && !copy.isUp(), MINUTE)).isTrue();
+    assertThat(copy.identity()).isNotEqualTo(first.identity());
+  }
+
+  @Test
   void wipedMemberIsRefused() {
     startAll();
     first.wipe();
