@@ -59,6 +59,8 @@ final class DataFaults implements MemberListener {
     damaged.add(victim);
     if (dice.random().nextBoolean()) {
       victim.disk().beforeChange(dice.random().nextInt(1, 40), victim::losePower);
+    } else if (dice.random().nextBoolean()) {
+      victim.disk().failCall(dice.random().nextInt(1, 100));
     }
   }
 

@@ -2,6 +2,9 @@ package io.balsa.kv.simulator.fault;
 
 import static io.balsa.raft.testkit.world.World.MILLI;
 
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
@@ -9,8 +12,8 @@ import io.balsa.kv.simulator.run.Workload;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Injects the faults that the seed has enabled, at random times and after administrative changes. */
-public final class Faults implements Workload {
+/** Injects the faults that the seed has enabled, at random times and while the cluster changes. */
+public final class Faults implements Workload, MemberListener {
   private final StoreRun run;
   private final Dice dice;
   private final ProcessFaults processes;
@@ -38,26 +41,42 @@ public final class Faults implements Workload {
   @Override
   public void start() {
     run.machines().network().setCalm(!run.enables("lossy-network", 30));
+    if (run.enables("faults-in-transitions", 40)) {
+      run.cluster().addListener(this);
+    }
     // Most runs let the cluster form first.
     dice.after(dice.random().nextLong(4 * run.electionNanos()), this::strikeRepeatedly);
   }
 
   private void strikeRepeatedly() {
-    strikeAny();
+    strikeAny(dice.victim());
     dice.after(dice.random().nextLong(pauseNanosMax), this::strikeRepeatedly);
   }
 
-  private void strikeAny() {
-    if (!enabled.isEmpty()) {
-      strike(dice.oneOf(enabled));
+  private void strikeAny(SimMember victim) {
+    if (!enabled.isEmpty() && run.cluster().members().contains(victim)) {
+      strike(dice.oneOf(enabled), victim);
     }
   }
 
-  private void strike(Fault fault) {
-    SimMember victim = dice.victim();
+  private void strike(Fault fault, SimMember victim) {
     run.world().trace().note(victim.name(), () -> "fault: " + fault.name());
     run.reach(fault.name());
     fault.strike().accept(victim);
+  }
+
+  /** Strikes a member just when its role, leader or membership changes. Random times rarely meet these moments. */
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    engine
+        .context()
+        .node()
+        .addListener(
+            status -> {
+              if (dice.random().nextInt(status.membership().isJoint() ? 6 : 30) == 0) {
+                dice.after(dice.random().nextLong(4 * MILLI), () -> strikeAny(process.member()));
+              }
+            });
   }
 
   @Override
@@ -65,9 +84,9 @@ public final class Faults implements Workload {
     long soon = dice.random().nextLong(MILLI << dice.random().nextInt(8));
     int choice = dice.random().nextInt(8);
     if (choice == 0) {
-      dice.after(soon, this::strikeAny);
+      dice.after(soon, () -> strikeAny(dice.victim()));
     } else if (choice == 1 && enabled.contains(processes.blackout)) {
-      dice.after(soon, () -> strike(processes.blackout));
+      dice.after(soon, () -> strike(processes.blackout, dice.victim()));
     }
   }
 

@@ -31,6 +31,7 @@ final class ProcessFaults {
         new Fault("crash", 50, this::crash),
         new Fault("crash-in-write", 40, this::crashInWrite),
         new Fault("crash-in-start", 25, this::crashInStart),
+        new Fault("long-outage", 25, this::keepDown),
         new Fault("stop", 35, this::stop),
         ofProcess("pause", 35, process -> process.pause(dice.nanos())),
         ofProcess(
@@ -64,6 +65,14 @@ final class ProcessFaults {
       victim.losePower();
     } else {
       victim.crash();
+    }
+  }
+
+  /** The member misses several changes of members, and the log is compacted beyond its end. */
+  private void keepDown(SimMember victim) {
+    if (cluster.running().size() > 2) {
+      cluster.startAfter(victim, 10 * dice.nanos());
+      victim.losePower();
     }
   }
 

@@ -74,7 +74,7 @@ public final class Operator implements Workload {
     growLikeKubeadm();
     while (isOnDuty() && !tasks.isEmpty()) {
       tasks.get(random.nextInt(tasks.size())).run();
-      pause(4);
+      pause(1 << random.nextInt(3));
     }
     working--;
   }

@@ -13,6 +13,7 @@ import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
@@ -40,6 +41,10 @@ public final class SimCluster {
   private final List<SimMember> founders;
   private final Map<SimMember, Supervisor> supervisors = new LinkedHashMap<>();
   private final Map<SimMember, NodeId> ids = new HashMap<>();
+
+  /** A stopping member closes its node after its engine. */
+  private final List<RaftNode<?>> nodes = new ArrayList<>();
+
   private final List<MemberListener> listeners = new ArrayList<>();
   private final List<String> commonFlags = new ArrayList<>();
   private List<SimMember> absent = List.of();
@@ -178,7 +183,7 @@ public final class SimCluster {
   /** Brings the ledger up to date with the running members, and returns it. */
   @CanIgnoreReturnValue
   public MemberLedger ledger() {
-    supervisors.keySet().forEach(member -> status(member).ifPresent(ledger::update));
+    nodes.forEach(node -> ledger.update(node.status()));
     return ledger;
   }
 
@@ -228,9 +233,20 @@ public final class SimCluster {
       if (supervisors.containsKey(process.member())) {
         ids.put(process.member(), engine.context().self().toNodeId());
         history.follow(process.member().name(), engine.context().state());
-        process.runtime().onCrash(() -> ledger.update(engine.context().node().status()));
+        follow(process, engine.context().node());
       }
       report(process, listener -> listener.onOpened(process, engine));
+    }
+
+    private void follow(MemberProcess process, RaftNode<?> node) {
+      nodes.add(node);
+      process
+          .runtime()
+          .onCrash(
+              () -> {
+                nodes.remove(node);
+                ledger.update(node.status());
+              });
     }
 
     @Override

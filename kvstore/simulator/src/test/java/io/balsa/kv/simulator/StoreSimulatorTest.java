@@ -1,0 +1,22 @@
+package io.balsa.kv.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner.Finding;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Fixed seeds. {@code examples/bin/simulate --store --seed N --trace} shows the events of one. */
+final class StoreSimulatorTest {
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, 16);
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void storeKeepsItsPromises(long seed) {
+    assertThat(new StoreSeeds().run(seed, RunScope.FULL).map(Finding::report)).isEmpty();
+  }
+}
