@@ -26,8 +26,14 @@ public final class ForcedCluster implements Workload {
   public void check() {
     MemberLedger ledger = cluster.ledger();
     if (ledger.committed().members().stream().noneMatch(ledger::isImpaired)) {
-      cluster.leader().ifPresent(this::recoverFrom);
+      cluster.leader().filter(this::storesAllCommitted).ifPresent(this::recoverFrom);
     }
+  }
+
+  /** The followers can commit an entry before it is on the leader's disk. */
+  private boolean storesAllCommitted(SimMember leader) {
+    return SimCluster.status(leader).orElseThrow().persistedIndex()
+        >= cluster.ledger().commitIndex();
   }
 
   private void recoverFrom(SimMember survivor) {

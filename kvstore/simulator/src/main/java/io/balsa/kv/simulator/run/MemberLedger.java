@@ -140,8 +140,13 @@ public final class MemberLedger {
         > voters.size();
   }
 
+  /** A node without a durable entry may be blank after its next crash. */
   private boolean canVote(NodeId node) {
     return !isImpaired(node)
-        && status(node).filter(status -> status.participation() != Participation.BLANK).isPresent();
+        && status(node)
+            .filter(
+                status ->
+                    status.persistedIndex() > 0 && status.participation() != Participation.BLANK)
+            .isPresent();
   }
 }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 public final class SimCluster {
   private final World world;
   private final SimMembers machines;
-  private final String prefix;
+
   private final Clients clients;
   private final History history;
   private final MemberLedger ledger = new MemberLedger();
@@ -50,10 +50,10 @@ public final class SimCluster {
   private List<SimMember> absent = List.of();
   private int created;
 
-  SimCluster(World world, SimMembers machines, String prefix, int size) {
+  SimCluster(World world, SimMembers machines, int size) {
     this.world = world;
     this.machines = machines;
-    this.prefix = prefix;
+
     this.clients = new Clients(world, this::members);
     this.history = new History(world);
     this.founders = Stream.generate(this::newMachine).limit(size).toList();
@@ -81,7 +81,7 @@ public final class SimCluster {
 
   /** Returns an empty machine that doesn't belong to the cluster yet. */
   public SimMember newMachine() {
-    return machines.create(prefix + ++created);
+    return machines.create("m" + ++created);
   }
 
   /** Adds a machine without starting it, or replaces its flags. They are computed at each start. */

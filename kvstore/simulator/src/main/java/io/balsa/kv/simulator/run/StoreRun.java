@@ -43,7 +43,7 @@ public final class StoreRun {
     this.scope = scope;
     this.machines = new SimMembers(world);
     int size = INITIAL_MEMBERS[world.random("size").nextInt(INITIAL_MEMBERS.length)];
-    this.cluster = new SimCluster(world, machines, "m", size);
+    this.cluster = new SimCluster(world, machines, size);
   }
 
   public void add(Workload workload) {
