@@ -198,6 +198,9 @@ final class Connection {
               if (failure != null) {
                 opened.abandon();
               }
+              if (hasReason(failure, SessionException.Reason.NOT_A_MEMBER)) {
+                clock.retry(this::openSession); // which waits until the node is added again
+              }
             })
         .thenApply(done -> opened);
   }
@@ -206,10 +209,14 @@ final class Connection {
     return isClosed;
   }
 
-  private void reopenIfExpired(@Nullable Throwable failure) {
-    if (failure != null
+  private static boolean hasReason(@Nullable Throwable failure, SessionException.Reason reason) {
+    return failure != null
         && TimeLimit.unwrap(failure) instanceof SessionException ended
-        && ended.reason() == SessionException.Reason.EXPIRED) {
+        && ended.reason() == reason;
+  }
+
+  private void reopenIfExpired(@Nullable Throwable failure) {
+    if (hasReason(failure, SessionException.Reason.EXPIRED)) {
       log.warn(
           "{}: the session of the replicated objects has expired, so its locks and jobs were"
               + " released; opening a new session",
