@@ -137,7 +137,8 @@ public final class Application {
       powerFailure.run();
       settle();
       stage.enter(Stage.Phase.ENDED);
-      stage.pick(groups).awaitFailover();
+      stage.world.sleep(stage.config.quiesceAfterNanos() + stage.elections(1));
+      groups.forEach(Group::awaitFailover);
       replicas().forEach(Replica::close);
       groups.clear();
       settle();

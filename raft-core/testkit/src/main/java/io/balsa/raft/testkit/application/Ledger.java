@@ -37,6 +37,9 @@ class Ledger implements StateMachine<Long> {
   private int openCaptures;
   private boolean isClosed;
 
+  /** Whether no command was applied since the start. */
+  private boolean isCold = true;
+
   Ledger(LedgerReplica replica, State state) {
     this.replica = replica;
     this.stage = replica.stage;
@@ -73,7 +76,9 @@ class Ledger implements StateMachine<Long> {
   public void applyAll(List<Entry> commands, EntryId through, Results<Long> results) {
     checkOpen();
     for (Entry command : commands) {
-      misbehaveOnApplyThread(100);
+      boolean wasCold = isCold;
+      isCold = false;
+      misbehaveOnApplyThread(wasCold ? 2 : 100);
       state = new State(command.id(), 31 * state.hash() + command.payload().getLong(0));
       replica.history.onApplied(replica, command, state.hash());
       results.add(state.hash());
@@ -161,9 +166,10 @@ class Ledger implements StateMachine<Long> {
       }
       default -> {
         replica.note("has a state machine that blocks");
+        stage.world.after(stage.random.nextLong(stage.elections(5)), replica::readLocally);
         var unused =
             process.await(
-                stage.phaseEnd(), Duration.ofNanos(stage.random.nextLong(stage.elections(15))));
+                stage.phaseEnd(), Duration.ofNanos(stage.random.nextLong(stage.elections(20))));
         checkOpen();
       }
     }
