@@ -2,14 +2,18 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.LogImage;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -24,6 +28,25 @@ final class HealthyMajority<S extends StateMachine<?>> {
   HealthyMajority(Simulation<S> simulation) {
     this.simulation = simulation;
     this.random = simulation.world().random("majority");
+  }
+
+  /** In some runs, cuts a node off until the faults end, so that the majority may depend on a node that is far behind. */
+  void scheduleLongOutage(long faultNanos) {
+    if (simulation.swarm().longOutage) {
+      List<SimNode<S>> witnesses = simulation.nodes().stream().filter(SimNode::isWitness).toList();
+      List<SimNode<S>> candidates = witnesses.isEmpty() ? simulation.nodes() : witnesses;
+      SimNode<S> node = candidates.get(random.nextInt(candidates.size()));
+      List<Link> links = simulation.nodes().stream().map(other -> other.linkTo(node)).toList();
+      long startNanos = random.nextLong(1 + faultNanos / 2);
+      simulation
+          .world()
+          .after(
+              startNanos,
+              () -> {
+                simulation.trace().note(node.id().value(), "receives nothing until the faults end");
+                simulation.network().cut(links, World.FOREVER);
+              });
+    }
   }
 
   /**
@@ -62,7 +85,21 @@ final class HealthyMajority<S extends StateMachine<?>> {
       }
     }
     majority.forEach(SimNode::heal);
+    if (simulation.swarm().longOutage) {
+      majority.stream().filter(SimNode::isLeader).forEach(this::changeEndpoint);
+    }
     return majority;
+  }
+
+  /** An operator doesn't wait until the group has recovered. This change leaves the quorums as they are. */
+  private void changeEndpoint(SimNode<S> leader) {
+    MembershipEntry current = leader.status().membership();
+    NodeId moved = current.membership().voters().first();
+    leader
+        .requests()
+        .change(
+            MembershipChange.keepingMembers(current.id(), current.membership())
+                .withEndpoints(Map.of(moved, "moved")));
   }
 
   /** Lets starts and stops finish, because the choice depends on the logs, and only a recovery shows what a crash has left. */

@@ -81,6 +81,7 @@ final class Run<S extends StateMachine<?>> {
     simulation.network().setCalm(false);
     faults.begin();
     operator.begin();
+    healthy.scheduleLongOutage(options.scope().faults().toNanos());
     simulation.world().sleep(options.scope().faults().toNanos());
     faults.end();
     operator.end();

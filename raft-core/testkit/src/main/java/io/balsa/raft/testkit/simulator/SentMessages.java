@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 final class SentMessages {
   private static final int SAMPLE_SIZE = 100;
   private static final int ONE_IN = 16;
-  private static final int READ_RESPONSES_KEPT = 3;
+  private static final int READ_RESPONSES_KEPT = 40;
 
   /** @param incarnations the sum of both nodes' incarnations when the message was sent */
   private record Sent(SimNode<?> from, SimNode<?> to, GroupMessage message, long incarnations) {}

@@ -89,6 +89,9 @@ final class SwarmConfig {
   /** Whether the state machine can refuse some of the commands. */
   final boolean refusals;
 
+  /** Whether a node misses the second half of the faults, and the membership changes when it returns. */
+  final boolean longOutage;
+
   private final FaultSwitches switches;
 
   /** @param hasTinyState whether snapshots have only a few dozen bytes, so that only tiny chunks split them */
@@ -147,6 +150,7 @@ final class SwarmConfig {
     witnesses = switches.isEnabled("witnesses", hasWitnesses) ? witnessesIfAny : 0;
     endpoints = switches.isEnabled("endpoints", random.nextBoolean() && hasFeatures && churn);
     refusals = switches.isEnabled("refusals", random.nextBoolean() && hasFeatures);
+    longOutage = world.isEnabled("long-outage", witnesses > 0 ? 0.5 : 0.1);
     raft = drawLimits(world.random("limits"), hasTinyState);
   }
 
