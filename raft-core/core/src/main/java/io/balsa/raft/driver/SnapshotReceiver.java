@@ -77,7 +77,10 @@ final class SnapshotReceiver {
     if (request.term() <= coreTerm && nowNanos >= pausedUntil) {
       Incoming incoming = transferFor(from, request, coreTerm);
       if (incoming != null) {
-        incoming.lastChunkAt = nowNanos;
+        // A former leader that gets no responses repeats its chunks, while the new one waits.
+        if (request.term() == coreTerm || request.offset() == incoming.acceptedOffset) {
+          incoming.lastChunkAt = nowNanos;
+        }
         accept(incoming, request);
       }
     }

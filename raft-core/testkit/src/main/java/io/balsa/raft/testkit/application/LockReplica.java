@@ -68,7 +68,7 @@ final class LockReplica extends Replica<SessionResult<Bytes>> {
     if (client().waiters == 0) {
       client().acquire();
     }
-    return Optional.of(this + " doesn't get the lock");
+    return Optional.of(this + " doesn't get the lock (last failure: " + client().lastFailure + ")");
   }
 
   /** The objects of one node. */
@@ -78,13 +78,19 @@ final class LockReplica extends Replica<SessionResult<Bytes>> {
     final Calls calls = new Calls(stage, application().process, LockReplica.this.toString());
     int waiters;
     boolean isServed;
+    @Nullable Throwable lastFailure;
 
     void acquire() {
       boolean isLast = !stage.isActive();
       isServed = false;
       waiters++;
       CompletableFuture<ReplicatedLock.Hold> acquired = lock.acquire();
-      var unused = acquired.whenComplete((hold, failure) -> waiters--);
+      var unused =
+          acquired.whenComplete(
+              (hold, failure) -> {
+                waiters--;
+                lastFailure = failure;
+              });
       calls.add(
           "acquire",
           acquired,

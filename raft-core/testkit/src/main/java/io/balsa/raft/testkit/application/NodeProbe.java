@@ -190,6 +190,11 @@ final class NodeProbe {
     private long lastTerm;
 
     @Override
+    public String toString() {
+      return "the metrics of " + name;
+    }
+
+    @Override
     public void onLeaderChange(long term, NodeId leader) {
       stage.check(
           term > lastTerm, "Listeners", "%s counts the leader of term %d again", name, term);
