@@ -18,6 +18,7 @@ public final class Faults implements Workload, MemberListener {
   private final Dice dice;
   private final ProcessFaults processes;
   private final DiskFaults disks;
+  private final NetworkFaults links;
   private final List<Fault> enabled;
   private final long pauseNanosMax;
 
@@ -26,12 +27,10 @@ public final class Faults implements Workload, MemberListener {
     this.dice = new Dice(run, run.world().random("faults"));
     this.processes = new ProcessFaults(run.cluster(), dice);
     this.disks = new DiskFaults(dice);
+    this.links = new NetworkFaults(run, dice);
     this.enabled =
         Stream.of(
-                processes.kinds(),
-                disks.kinds(),
-                new NetworkFaults(run, dice).kinds(),
-                new DataFaults(run, dice).kinds())
+                processes.kinds(), disks.kinds(), links.kinds(), new DataFaults(run, dice).kinds())
             .flatMap(List::stream)
             .filter(fault -> run.enables(fault.name(), fault.percent()))
             .toList();
@@ -44,8 +43,18 @@ public final class Faults implements Workload, MemberListener {
     if (run.enables("faults-in-transitions", 40)) {
       run.cluster().addListener(this);
     }
+    if (run.enables("deaf-follower", 40)) {
+      run.cluster().history().addListener((revision, events) -> onRevision());
+    }
     // Most runs let the cluster form first.
     dice.after(dice.random().nextLong(4 * run.electionNanos()), this::strikeRepeatedly);
+  }
+
+  /** Strikes while further writes are likely to be in flight. */
+  private void onRevision() {
+    if (dice.random().nextInt(20) == 0) {
+      dice.after(0, links::deafenFollower);
+    }
   }
 
   private void strikeRepeatedly() {

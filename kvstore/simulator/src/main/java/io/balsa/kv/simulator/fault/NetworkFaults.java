@@ -29,6 +29,19 @@ final class NetworkFaults {
         new Fault("slow-links", 25, this::slowDown));
   }
 
+  /**
+   * Lets a follower send but not receive. It doesn't learn the outcome of its proposals, and may later need a snapshot while
+   * its caches are full and its watches are open.
+   */
+  void deafenFollower() {
+    SimMember victim = dice.oneOf(cluster.members());
+    if (cluster.leader().filter(leader -> !leader.equals(victim)).isPresent()) {
+      network.cut(
+          cluster.members().stream().map(from -> new Link(from.name(), victim.name())).toList(),
+          dice.nanos());
+    }
+  }
+
   private void cut(LinkSets.Shape shape, SimMember victim) {
     network.cut(links(shape, victim), dice.nanos());
   }
