@@ -118,6 +118,15 @@ final class SimulateTest {
   }
 
   @Test
+  void hashesDependOnlyOnTheSeeds() {
+    Result hashes = simulate("--store", "--hashes", "--seeds=2", "--seconds=2");
+
+    assertThat(hashes.out()).hasSize(2);
+    assertThat(simulate("--store", "--hashes", "--seeds=2", "--seconds=2", "--jobs=2"))
+        .isEqualTo(hashes);
+  }
+
+  @Test
   void patternSelectsSeveralBugs() {
     assertThat(simulate("--bug", "CORE_VOTE_*SENT_BEFORE_DURABLE").last())
         .isEqualTo("all 2 bugs were detected");

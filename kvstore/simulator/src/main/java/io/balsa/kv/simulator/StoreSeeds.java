@@ -18,11 +18,7 @@ public final class StoreSeeds extends WorldRunner {
   @Override
   protected Optional<Finding> run(World world, RunScope scope) {
     try {
-      try {
-        StoreSimulator.run(world, scope);
-      } finally {
-        world.close(); // May throw the same failure again, which can't suppress itself.
-      }
+      world.runAndClose(() -> StoreSimulator.run(world, scope));
       return Optional.empty();
     } catch (RuntimeException | Error e) {
       SortedSet<String> enabled = world.switches().enabled();

@@ -46,7 +46,7 @@ public final class Simulator {
         world.trace().hashText();
       }
       simulation = Optional.of(new Simulation<>(world, options, machines));
-      new Run<>(simulation.get(), options).run();
+      world.runAndClose(new Run<>(simulation.get(), options)::run);
     } catch (RuntimeException | Error e) {
       throw SimulationFailure.of(describe(seed, options, machines, e, simulation), e);
     }

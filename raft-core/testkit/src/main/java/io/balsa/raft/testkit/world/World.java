@@ -186,6 +186,18 @@ public final class World implements AutoCloseable {
     return counts;
   }
 
+  /**
+   * Runs the creator's script, and closes the world. Unlike a try-with-resources statement, this allows the script to
+   * throw the failure that it has passed to {@link #fail}.
+   */
+  public void runAndClose(Runnable script) {
+    try {
+      script.run();
+    } finally {
+      close();
+    }
+  }
+
   /** Ends all processes, and releases the threads of blocked tasks. Throws a failure that no call has thrown yet. */
   @Override
   public void close() {

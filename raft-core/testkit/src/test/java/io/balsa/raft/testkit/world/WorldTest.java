@@ -130,6 +130,12 @@ final class WorldTest {
   }
 
   @Test
+  void scriptMayThrowTheFailureThatItHasReported() {
+    assertThatThrownBy(() -> world.runAndClose(() -> world.join(new CompletableFuture<>())))
+        .hasMessageContaining("has blocked");
+  }
+
+  @Test
   void livelockFailsTheRun() {
     spin();
 
