@@ -535,6 +535,8 @@
           <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
           <systemPropertyVariables>
             <scenario.rewrite>${scenario.rewrite}</scenario.rewrite>
+            <!-- Every build simulates the same seeds, unless -Dsim.first overrides this. -->
+            <sim.first>1</sim.first>
             <!-- Gives each test process its own ports. Without the 0, Maven would replace the unknown property by an empty text. -->
             <balsa.test.fork>0${surefire.forkNumber}</balsa.test.fork>
           </systemPropertyVariables>

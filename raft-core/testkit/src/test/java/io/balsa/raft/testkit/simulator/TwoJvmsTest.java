@@ -16,7 +16,7 @@ final class TwoJvmsTest {
 
   @Test
   void sameSeedGivesSameRunInEveryJvm() throws IOException, InterruptedException {
-    long first = System.currentTimeMillis() % 1_000_000_000L * 1_000;
+    long first = Long.getLong("sim.first", 1);
     Process one =
         start(first, "-Duser.language=en", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8");
     Process other =
