@@ -392,7 +392,7 @@ func (m *Member) isRunning() bool {
 
 // Stop kills the process. The data remains.
 func (m *Member) Stop(t testutil.TB) {
-	if t != nil && strings.Contains(t.Name(), "OrderViolation") {
+	if t != nil && (strings.Contains(t.Name(), "OrderViolation") || strings.Contains(t.Name(), "SerializableGetOnRestart")) {
 		// These tests read from a member that restarts without a majority. etcd allows this only in the process of
 		// a test, and Balsa only on request and after an idle election timeout.
 		m.environment = []string{"ETCD_BALSA_SERVE_AFTER_REPLAY=true"}
