@@ -80,7 +80,7 @@ public final class KubernetesChecker {
   }
 
   private void checkUpdate(Replay before, KvEvent event) {
-    if (event.put().isEmpty()) {
+    if (event.put().isEmpty() || !KubernetesWorkload.isObject(event.key())) {
       return;
     }
     findings.checked();

@@ -52,6 +52,11 @@ public final class KubernetesWorkload implements Workload {
   /** The highest revision of each reflector. */
   private final Map<Integer, Long> reached = new ConcurrentHashMap<>();
 
+  /** Returns whether the key belongs to this workload. Every run also writes other keys. */
+  public static boolean isObject(String key) {
+    return PREFIXES.stream().anyMatch(key::startsWith);
+  }
+
   /** The value of an update, which contains the revision that it replaces. */
   static String value(String unique, long replacedRevision) {
     return unique + "@" + replacedRevision;

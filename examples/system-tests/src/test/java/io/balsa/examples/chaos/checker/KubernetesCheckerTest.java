@@ -66,6 +66,13 @@ final class KubernetesCheckerTest {
   }
 
   @Test
+  void ignoresKeysOutsideTheRegistry() {
+    happened(CREATED, HistoryBuilder.put("z1", "ballast", 3, 3, 1, Optional.empty()));
+
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
   void detectsUpdateOfOutdatedObject() {
     happened(CREATED, UPDATED, update("z@2", 4, 3, UPDATED));
 
