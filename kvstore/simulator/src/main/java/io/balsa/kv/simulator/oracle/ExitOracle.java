@@ -10,6 +10,7 @@ import io.balsa.kv.simulator.run.MemberLedger;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.NodeId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +40,7 @@ public final class ExitOracle implements Workload, MemberListener {
         id.isEmpty()
             || switch (exit.reason()) {
               case STOPPED, CRASHED -> true;
-              case REMOVED -> !ledger.committed().contains(id.get().toNodeId());
+              case REMOVED -> hasLeft(member, id.get().toNodeId());
               case REFUSED, FAILED ->
                   ledger.isImpaired(id.get().toNodeId()) || (hasDiskFailed && !reportsDamage);
             };
@@ -54,5 +55,12 @@ public final class ExitOracle implements Workload, MemberListener {
           .initCause(cause);
     }
     run.reach("exit-" + exit.reason());
+  }
+
+  /** A member that has replaced itself must continue under its new id. */
+  private boolean hasLeft(SimMember member, NodeId node) {
+    MemberLedger ledger = run.cluster().ledger();
+    return !ledger.committed().contains(node)
+        && (ledger.isRemovalRequested(node) || run.cluster().listedAt(member).isEmpty());
   }
 }
