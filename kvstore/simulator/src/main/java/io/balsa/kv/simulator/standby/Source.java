@@ -40,6 +40,9 @@ final class Source {
   private final SplittableRandom random;
   private boolean isBlocked;
 
+  /** Higher than the standby's indexes, because the ledger tells incarnations apart by the index of their grant. */
+  private long index = 1_000_000;
+
   Source(World world) {
     this.history = new History(world);
     this.random = world.random("source");
@@ -77,9 +80,7 @@ final class Source {
 
   void change(int commands) {
     for (int i = 0; i < commands && !isBlocked; i++) {
-      var unused =
-          state.apply(
-              new EntryId(1, state.lastApplied().index() + 1), CommandCodec.encode(command()));
+      var unused = state.apply(new EntryId(1, ++index), CommandCodec.encode(command()));
     }
   }
 
