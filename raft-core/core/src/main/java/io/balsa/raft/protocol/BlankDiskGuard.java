@@ -54,7 +54,7 @@ final class BlankDiskGuard {
    * During this time, the node also doesn't start elections, because an old membership in its incomplete log may still
    * list the node as a voter.
    *
-   * A refused voter sends the same request. It ignores the response, but the leader can tell its operator of the loss.
+   * A refused voter sends the same request. The leader doesn't respond to a voter, but tells its operator of the loss.
    *
    * The leader may not notice that a learner has lost its disk. For commits, the leader therefore ignores the
    * acknowledgements of learners. After it has promoted a learner, the leader ignores acknowledgements below the entry

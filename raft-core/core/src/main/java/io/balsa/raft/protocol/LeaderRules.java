@@ -401,6 +401,10 @@ final class LeaderRules {
   void onReadIndexRequest(LeaderState leader, NodeId from, ReadIndexRequest request) {
     if (request.isFromBlankNode()) {
       onBlankLearner(leader, from);
+      if (state.membership().isVoter(from)) {
+        // A late heartbeat may have called it a learner, but its lost acknowledgements count.
+        return;
+      }
       if (!isMembershipCommitted()) {
         leader.blankLearnerReads.put(from, request.readId());
         return;
