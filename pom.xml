@@ -83,6 +83,7 @@
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
+    <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The native epoll libraries aren't published for 4.2.19 and 4.2.20, and must be of the same version as the rest. -->
@@ -105,6 +106,8 @@
     <nullaway.version>0.13.8</nullaway.version>
     <spotless.goal>check</spotless.goal>
     <scenario.rewrite>false</scenario.rewrite>
+    <!-- Too slow for every build; see the profile "lincheck". -->
+    <excludedGroups>lincheck</excludedGroups>
   </properties>
 
   <dependencyManagement>
@@ -325,6 +328,22 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jetbrains.lincheck</groupId>
+        <artifactId>lincheck</artifactId>
+        <version>${lincheck.version}</version>
+        <!-- Each comes in two versions. AssertJ brings the newer Byte Buddy, and the annotations aren't needed. -->
+        <exclusions>
+          <exclusion>
+            <groupId>net.bytebuddy</groupId>
+            <artifactId>byte-buddy</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.jetbrains</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>io.etcd</groupId>
@@ -577,6 +596,15 @@
       <properties>
         <spotless.goal>apply</spotless.goal>
         <scenario.rewrite>true</scenario.rewrite>
+      </properties>
+    </profile>
+
+    <!-- Runs only the tests that explore the interleavings of threads; see docs/internals/testing.md. -->
+    <profile>
+      <id>lincheck</id>
+      <properties>
+        <groups>lincheck</groups>
+        <excludedGroups />
       </properties>
     </profile>
 

@@ -135,6 +135,11 @@
           <artifactId>balsa-raft-testkit</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>org.jetbrains.lincheck</groupId>
+          <artifactId>lincheck</artifactId>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
   </profiles>
