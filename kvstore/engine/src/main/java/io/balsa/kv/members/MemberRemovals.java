@@ -32,6 +32,7 @@ final class MemberRemovals {
   private final PeerNetwork network;
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private final AtomicBoolean isReported = new AtomicBoolean();
+  private final AtomicBoolean isSweeping = new AtomicBoolean();
 
   MemberRemovals(MemberContext context, ClusterMembers members, PeerNetwork network) {
     this.context = context;
@@ -60,7 +61,10 @@ final class MemberRemovals {
         .timers()
         .schedule(grace, () -> list.removed().forEach(id -> network.remove(id.toNodeId())));
     if (status.isLeader()) {
-      var unused = context.router().readBarrier().thenRun(() -> clearAlarms(list));
+      var unused = context.router().readBarrier().thenRun(this::clearAlarms);
+      if (!isSweeping.getAndSet(true)) {
+        context.timers().repeat(context.electionTimeout(), this::clearAlarms);
+      }
     }
   }
 
@@ -76,10 +80,11 @@ final class MemberRemovals {
     context.timers().schedule(STOP_DELAY, () -> removed.complete(null));
   }
 
-  /** A removed member can't clear its own alarms. If a proposal fails, the next leader repeats it. */
-  private void clearAlarms(MemberList list) {
+  /** A removed member can't clear its own alarms. Repeated, because its last alarm can follow its removal in the log. */
+  private void clearAlarms() {
     for (Alarm alarm : context.state().alarms().active()) {
-      if (list.wasRemoved(new MemberId(alarm.memberId()))) {
+      if (context.node().status().isLeader()
+          && members.committed().wasRemoved(new MemberId(alarm.memberId()))) {
         var unused =
             context
                 .router()
