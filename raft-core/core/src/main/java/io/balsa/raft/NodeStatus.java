@@ -15,6 +15,7 @@ import java.util.SortedSet;
  *
  * @param persistedIndex the last entry that is durable on this node
  * @param queuedBytes the size of the requests and messages that wait for the event loop, which all groups of a host share
+ * @param cachedBytes the size of the log entries that all groups of the host keep in memory
  * @param membership the newest membership in the node's log, committed or not
  * @param membershipId the id of the membership's log entry, for {@link io.balsa.raft.model.MembershipChange#expected}
  * @param committedMembership the newest membership that this node knows to be committed. After a read barrier, it
@@ -36,6 +37,7 @@ public record NodeStatus(
     long commitIndex,
     long appliedIndex,
     long queuedBytes,
+    long cachedBytes,
     Membership membership,
     EntryId membershipId,
     Membership committedMembership,

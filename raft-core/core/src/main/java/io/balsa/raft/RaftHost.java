@@ -83,14 +83,6 @@ public final class RaftHost implements AutoCloseable {
     return new RaftWitness(openGroup(group, new WitnessState(), initial));
   }
 
-  /**
-   * Returns the size of the entries that all groups cache, in bytes. Only entries that wait for the disk make it exceed
-   * {@link RaftConfig.Builder#entryCacheBytesMax}.
-   */
-  public long cachedBytes() {
-    return driver.cachedBytes();
-  }
-
   HostDriver driver() {
     return driver;
   }

@@ -461,6 +461,7 @@ public final class RaftNode<R> implements AutoCloseable {
         status.commitIndex(),
         driver.appliedIndex(),
         driver.queuedBytes(),
+        driver.cachedBytes(),
         status.membership().membership(),
         status.membership().id(),
         status.committedMembership().membership(),

@@ -21,6 +21,9 @@ public record ApplyHooks(
     ApplyTimer applies) {
   /** Receives the duration of each call in which Raft has applied commands. */
   public interface ApplyTimer {
+    /** Called before the commands have any effect. */
+    default void onApplying(List<Entry> commands) {}
+
     void onApplied(List<Entry> commands, EntryId through, long nanos);
   }
 

@@ -317,6 +317,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    */
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
+    hooks.applies().onApplying(commands);
     long start = hooks.nanoClock().getAsLong();
     applyInBatches(commands, through, results::add);
     hooks.applies().onApplied(commands, through, hooks.nanoClock().getAsLong() - start);

@@ -169,6 +169,7 @@ public final class LocalTestReplica implements Replica {
         last,
         last,
         0,
+        0,
         Membership.NONE,
         EntryId.ZERO,
         Membership.NONE,

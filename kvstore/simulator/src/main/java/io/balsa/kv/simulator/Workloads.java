@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator;
 
+import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.keys.CompactionOracle;
@@ -10,6 +11,8 @@ import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.maintenance.BackupWorkload;
 import io.balsa.kv.simulator.maintenance.CorruptionWorkload;
 import io.balsa.kv.simulator.maintenance.MaintenanceWorkload;
+import io.balsa.kv.simulator.memory.GreedyWorkload;
+import io.balsa.kv.simulator.memory.MemoryOracle;
 import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
@@ -19,6 +22,9 @@ import io.balsa.kv.simulator.oracle.LivenessOracle;
 import io.balsa.kv.simulator.oracle.MemberListOracle;
 import io.balsa.kv.simulator.oracle.RevisionOracle;
 import io.balsa.kv.simulator.oracle.StateOracle;
+import io.balsa.kv.simulator.quota.PrefixWorkload;
+import io.balsa.kv.simulator.quota.RateWorkload;
+import io.balsa.kv.simulator.quota.SpaceWorkload;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.kv.simulator.standby.StandbyWorkload;
@@ -27,6 +33,7 @@ import io.balsa.kv.simulator.watch.WatchWorkload;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The list of all workloads. Each seed enables some of them (swarm testing), and {@code --without} takes their names. */
 final class Workloads {
@@ -42,14 +49,20 @@ final class Workloads {
           always("serializability", KeysOracle::new),
           always("compactions", CompactionOracle::new),
           always("watch-events", WatchOracle::new),
+          always("memory", MemoryOracle::new),
           // Clients that exclude others.
+          sometimes("auth", 18, AuthWorkload::new).alone().excluding("space", "greedy", "rates"),
+          sometimes("space", 10, SpaceWorkload::new).alone().excluding("greedy", "prefixes"),
+          sometimes("greedy", 7, GreedyWorkload::new).alone(),
 
           // Clients.
           sometimes("keys", 65, KeysWorkload::new),
           sometimes("watches", 60, WatchWorkload::new),
           sometimes("leases", 35, LeaseWorkload::new),
           sometimes("locks", 35, LockWorkload::new),
-          sometimes("standby", 12, StandbyWorkload::new),
+          sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes"),
+          sometimes("prefixes", 20, PrefixWorkload::new),
+          sometimes("rates", 8, RateWorkload::new),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -70,7 +83,14 @@ final class Workloads {
       List<String> excluded) {
     /** Turns off later workloads and faults in the runs that have this one. */
     Choice excluding(String... names) {
-      return new Choice(name, percent, factory, List.of(names));
+      return new Choice(
+          name, percent, factory, Stream.concat(excluded.stream(), Stream.of(names)).toList());
+    }
+
+    /** Turns off the workloads that expect the store to accept their calls. */
+    Choice alone() {
+      return excluding(
+          "keys", "watches", "leases", "locks", "standby", "maintenance", "backup", "corruption");
     }
   }
 

@@ -222,6 +222,10 @@ public final class GroupDriver<R> {
     return host().inbox().waitingBytes();
   }
 
+  public long cachedBytes() {
+    return host().memory().cachedBytes().get();
+  }
+
   /** Like {@link io.balsa.raft.spi.Transport#endpoint}. */
   public Optional<String> endpoint(NodeId member) {
     return host().peerSender().endpoint(member);

@@ -196,10 +196,6 @@ public final class HostDriver implements AutoCloseable {
     isForOneGroup = true;
   }
 
-  public long cachedBytes() {
-    return context.memory().cachedBytes().get();
-  }
-
   /** Returns the number of event-loop iterations that handled at least one event. */
   public long loopIterations() {
     return eventHandler.iterations();

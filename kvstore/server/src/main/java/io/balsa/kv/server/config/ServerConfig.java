@@ -170,7 +170,7 @@ public record ServerConfig(
         flags.duration("compaction-sleep-interval"),
         autoCompaction(flags),
         MetricsSettings.of(flags),
-        auth(flags),
+        tuning.auth(auth(flags)),
         discovery(flags),
         flags.isOn("socket-reuse-port"),
         StorageSettings.of(flags, dataDir),

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.config;
 
+import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.state.KvStateConfig;
@@ -26,6 +27,10 @@ public interface Tuning {
   }
 
   default LeaseConfig leases(LeaseConfig config) {
+    return config;
+  }
+
+  default AuthConfig auth(AuthConfig config) {
     return config;
   }
 

@@ -158,6 +158,11 @@ public final class SimCall {
     return isDisturbed;
   }
 
+  /** Returns whether the member still keeps the call and its unsent responses in memory. */
+  public boolean isHeldByMember() {
+    return transport != null && transport.isHeld();
+  }
+
   public Rpc rpc() {
     return rpc;
   }

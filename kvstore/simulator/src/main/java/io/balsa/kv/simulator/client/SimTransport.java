@@ -49,6 +49,10 @@ final class SimTransport implements CallTransport {
     toMember.send(() -> listener = isClosed ? null : dispatcher.start(call.rpc(), this));
   }
 
+  boolean isHeld() {
+    return listener != null && process.runtime().isAlive();
+  }
+
   MemberProcess process() {
     return process;
   }

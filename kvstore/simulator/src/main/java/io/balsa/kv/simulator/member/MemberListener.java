@@ -13,6 +13,9 @@ public interface MemberListener {
    */
   default void onOpened(MemberProcess process, Engine engine) {}
 
+  /** Called before committed commands are applied, also in a replay or a retry. */
+  default void onApplying(MemberProcess process, List<Entry> commands) {}
+
   /** Called after commands were applied, also in a replay. Omits those that preceded a full disk in their batch. */
   default void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {}
 

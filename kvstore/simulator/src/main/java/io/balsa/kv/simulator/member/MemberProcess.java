@@ -11,6 +11,8 @@ import io.balsa.kv.server.LocalMember;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.state.ApplyHooks;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.RaftRuntime;
@@ -199,8 +201,17 @@ public final class MemberProcess {
 
     @Override
     public ApplyHooks.ApplyTimer applies() {
-      return (commands, through, nanos) ->
+      return new ApplyHooks.ApplyTimer() {
+        @Override
+        public void onApplying(List<Entry> commands) {
+          tell(listener -> listener.onApplying(MemberProcess.this, commands));
+        }
+
+        @Override
+        public void onApplied(List<Entry> commands, EntryId through, long nanos) {
           tell(listener -> listener.onApplied(MemberProcess.this, commands, through));
+        }
+      };
     }
 
     @Override

@@ -1,5 +1,11 @@
 package io.balsa.kv.simulator.member;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.MACVerifier;
+import io.balsa.kv.auth.AuthConfig;
+import io.balsa.kv.auth.JwtConfig;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -13,6 +19,7 @@ import io.balsa.raft.testkit.world.World;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
@@ -84,6 +91,11 @@ final class SeededLimits {
       public LeaseConfig leases(LeaseConfig config) {
         return tuneLeases(config);
       }
+
+      @Override
+      public AuthConfig auth(AuthConfig config) {
+        return config.certificateUsers() && choose("jwt", 0, 1) == 1 ? withJwt(config) : config;
+      }
     };
   }
 
@@ -113,6 +125,23 @@ final class SeededLimits {
             choose("hash interval", usual.hashInterval(), 2, 5, 20)),
         config.openFilesMax(),
         stores);
+  }
+
+  /** The flag would read the key from a real file. */
+  private static AuthConfig withJwt(AuthConfig usual) {
+    byte[] key = new byte[32];
+    try {
+      JwtConfig jwt =
+          new JwtConfig(
+              JWSAlgorithm.HS256,
+              Optional.of(new MACSigner(key)),
+              new MACVerifier(key),
+              usual.tokenTtl());
+      return new AuthConfig(
+          Optional.of(jwt), usual.tokenTtl(), usual.bcryptCost(), usual.certificateUsers());
+    } catch (JOSEException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private ClientMemory tuneClients(ClientMemory usual) {

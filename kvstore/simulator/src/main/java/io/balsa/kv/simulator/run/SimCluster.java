@@ -250,6 +250,11 @@ public final class SimCluster {
     }
 
     @Override
+    public void onApplying(MemberProcess process, List<Entry> commands) {
+      report(process, listener -> listener.onApplying(process, commands));
+    }
+
+    @Override
     public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
       if (through.index() > ledger.commitIndex()) {
         world.check(SimCluster.this::ledger);

@@ -5,6 +5,12 @@ import static io.balsa.raft.testkit.world.World.SECOND;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.errorprone.annotations.FormatString;
+import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.simulator.client.Reply;
+import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.client.Statuses;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.member.SimMembers;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
@@ -180,6 +186,14 @@ public final class StoreRun {
   @CanIgnoreReturnValue
   public <T> T await(CompletableFuture<T> future) {
     return world.join(future);
+  }
+
+  /** Blocks for a call to a healthy cluster. Fails the run unless the call succeeds or has one of these errors. */
+  @CanIgnoreReturnValue
+  public <R> Reply<R> served(SimClient client, Rpc rpc, Message request, KvError... allowed) {
+    Reply<R> reply = await(client.call(rpc, request));
+    check(reply.isOk() || Statuses.is(reply.status(), allowed), "CallsSucceed", "%s", reply);
+    return reply;
   }
 
   public Phase phase() {

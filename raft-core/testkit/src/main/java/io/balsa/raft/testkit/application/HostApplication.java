@@ -80,7 +80,7 @@ public final class HostApplication {
 
   /** Only entries that wait for the disk may exceed the budget. */
   void checkMemory() {
-    long bytes = host.cachedBytes();
+    long bytes = statuses.stream().findFirst().map(status -> status.get().cachedBytes()).orElse(0L);
     if (bytes > stage.config.entryCacheBytesMax() && isRunning() && blockingCalls == 0) {
       boolean isWriting =
           statuses.stream()

@@ -1,0 +1,102 @@
+package io.balsa.kv.simulator.auth;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.TokenIssue;
+import io.balsa.kv.simulator.history.CommandLog;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.state.ApplyListener;
+import io.balsa.kv.state.KvStateMachine;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** The users and roles at each index of the log. Each member's state must have those of its applied index. */
+final class PolicyHistory implements MemberListener {
+  private final StoreRun run;
+  private final CommandLog log = new CommandLog(this::onCommand);
+  private final NavigableMap<Long, Policy> policies = new TreeMap<>(Map.of(0L, Policy.INITIAL));
+  private final Map<ByteString, Token.Sessions> sessions = new HashMap<>();
+
+  /** The index that each process must reach before it serves clients (decision 34). */
+  private final Map<MemberProcess, Long> startIndexes = new HashMap<>();
+
+  PolicyHistory(StoreRun run) {
+    this.run = run;
+    run.cluster().addListener(log);
+    run.cluster().addListener(this);
+  }
+
+  private void onCommand(KvCommand command, long index) {
+    Policy next = latest().after(command, index);
+    if (!next.equals(latest())) {
+      policies.put(index, next);
+    } else if (command.hasTokenIssue()) {
+      sessions(command.getTokenIssue().getDigest()).index = index;
+    }
+  }
+
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    KvStateMachine state = engine.context().state();
+    startIndexes.put(process, process.config().servesAfterReplay() ? 0 : log.lastIndex());
+    compare(process, state);
+    state.addListener(
+        new ApplyListener() {
+          @Override
+          public void onTokenIssued(TokenIssue token) {
+            sessions(token.getDigest()).onIssued(process);
+          }
+
+          @Override
+          public void onRestored() {
+            compare(process, state);
+          }
+        });
+  }
+
+  void compare(MemberProcess process, KvStateMachine state) {
+    long index = state.lastApplied().index();
+    run.check(
+        state.auth().toFollowed().equals(at(index).state().toFollowed()),
+        "SameUsers",
+        "the users and roles of %s aren't those of its applied index %d",
+        process,
+        index);
+  }
+
+  CommandLog log() {
+    return log;
+  }
+
+  Token.Sessions sessions(ByteString digest) {
+    return sessions.computeIfAbsent(digest, first -> new Token.Sessions());
+  }
+
+  /** Returns the index of the oldest state by which the process may decide now. */
+  long indexOf(MemberProcess process) {
+    long start = startIndexes.getOrDefault(process, 0L);
+    return process
+        .engine()
+        .map(engine -> Math.max(start, engine.context().state().lastApplied().index()))
+        .orElse(start);
+  }
+
+  Policy latest() {
+    return at(Long.MAX_VALUE);
+  }
+
+  Policy at(long index) {
+    return since(index).iterator().next();
+  }
+
+  /** Returns the policy at this index, and all later ones. */
+  Collection<Policy> since(long index) {
+    return policies.tailMap(policies.floorKey(index), true).values();
+  }
+}

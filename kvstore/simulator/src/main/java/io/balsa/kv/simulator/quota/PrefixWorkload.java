@@ -1,0 +1,120 @@
+package io.balsa.kv.simulator.quota;
+
+import static io.balsa.raft.testkit.world.World.MILLI;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.quota.PrefixQuotas;
+import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.simulator.run.Workload;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/**
+ * Writes to a prefix with a small quota. In the end, each member must know the exact size of each prefix, also of those
+ * that other workloads use, and must enforce the quota to the byte.
+ */
+public final class PrefixWorkload implements Workload {
+  private static final String PREFIX = "quota/";
+  private static final int QUOTA_BYTES = 1_000;
+
+  private final StoreRun run;
+  private final SplittableRandom random;
+  private final SimClient client;
+  private boolean hasStopped;
+
+  public PrefixWorkload(StoreRun run) {
+    this.run = run;
+    this.random = run.random();
+    this.client = run.cluster().clients().create("tenant");
+  }
+
+  /** The visitors of the workload "auth" exceed the quota of "b/". */
+  @Override
+  public List<String> flags() {
+    return List.of(
+        "--balsa-prefix-quotas=" + PREFIX + "=" + QUOTA_BYTES + ",k=1GiB,l=1GiB,lease/=1GiB,b/=30");
+  }
+
+  @Override
+  public void start() {
+    write();
+  }
+
+  private void write() {
+    if (run.isStopping()) {
+      hasStopped = true;
+      return;
+    }
+    PutRequest put = put(random.nextInt(4), random.nextInt(10, 600));
+    boolean deletes = random.nextInt(5) == 0;
+    client.moveOn();
+    client.call(
+        deletes ? Rpc.DELETE_RANGE : Rpc.PUT,
+        deletes ? DeleteRangeRequest.newBuilder().setKey(put.getKey()).build() : put,
+        Duration.ofSeconds(10),
+        reply -> run.after(random.nextLong(200 * MILLI), this::write));
+  }
+
+  /** @param bytes the size of the key and the value together */
+  private static PutRequest put(int number, int bytes) {
+    ByteString key = ByteString.copyFromUtf8(PREFIX + number);
+    return PutRequest.newBuilder()
+        .setKey(key)
+        .setValue(ByteString.copyFromUtf8(".".repeat(bytes - key.size())))
+        .build();
+  }
+
+  @Override
+  public Optional<String> unsettled() {
+    if (!hasStopped) {
+      return Optional.of("the tenant's call doesn't end");
+    }
+    History history = run.cluster().history();
+    for (SimMember member : run.cluster().healthy()) {
+      PrefixQuotas quotas = member.engine().map(Engine::prefixQuotas).orElse(null);
+      if (quotas == null) {
+        return Optional.of(member + " is down");
+      }
+      for (ByteString prefix : quotas.quotas().keySet()) {
+        long bytes =
+            history.range(prefix, KeySpan.ofPrefix(prefix).end(), history.revision()).stream()
+                .mapToLong(kv -> kv.getKey().size() + kv.getValue().size())
+                .sum();
+        if (quotas.usedBytes(prefix) != bytes) {
+          return Optional.of(
+              member
+                  + " counts "
+                  + quotas.usedBytes(prefix)
+                  + " instead of "
+                  + bytes
+                  + " bytes in "
+                  + prefix.toStringUtf8());
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public void check() {
+    run.served(client, Rpc.DELETE_RANGE, KeySpan.ofPrefix(PREFIX).delete().build());
+    run.served(client, Rpc.PUT, put(0, QUOTA_BYTES - 100));
+    run.awaitNone(this::unsettled);
+    client.moveOn();
+    boolean isExceeded =
+        run.served(client, Rpc.PUT, put(1, 101), KvError.PREFIX_QUOTA_EXCEEDED).isOk();
+    run.check(!isExceeded, "QuotaHolds", "the prefix %s has exceeded its quota", PREFIX);
+    run.served(client, Rpc.PUT, put(0, QUOTA_BYTES));
+  }
+}
