@@ -14,6 +14,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.lease.LeaseOracle;
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
@@ -53,9 +54,12 @@ public final class StandbyWorkload implements Workload {
 
     source.change(random.nextInt(1, 20));
     byte[] snapshot = source.snapshot();
-    cluster
-        .founders()
-        .forEach(member -> run.await(member.restore(snapshot, true, cluster.founders())));
+    for (SimMember member : cluster.founders()) {
+      run.await(member.restore(snapshot, true, cluster.founders()));
+      // A founder's flags don't yield the id of a restored cluster, should the member lose its
+      // disk.
+      cluster.supervise(member, () -> cluster.joinFlags(member));
+    }
 
     for (int i = run.clients(random.nextInt(1, 3)); i > 0; i--) {
       feeders.add(new Feeder(run, source, "feeder" + i));
