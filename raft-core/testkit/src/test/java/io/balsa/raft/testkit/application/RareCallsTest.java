@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
@@ -19,13 +20,20 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.recipes.ReplicatedLock;
+import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.spi.RaftMetrics;
+import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.balsa.raft.testkit.simulator.RegisterMap;
+import java.io.DataInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -122,6 +130,68 @@ final class RareCallsTest {
     }
     runtime.runDueTasks();
     return acknowledged;
+  }
+
+  @Test
+  void localReadOfAQuiescentGroupTimesOut() {
+    StateMachine<Long> full =
+        new StateMachine<>() {
+          @Override
+          public Long apply(EntryId id, Bytes command) {
+            throw new StorageException.Retryable("the disk was filled by the test");
+          }
+
+          @Override
+          public Snapshot capture() {
+            return sink -> {};
+          }
+
+          @Override
+          public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+        };
+    RaftNode<?> a = open(A, full, A);
+    a.awaitLeader(MINUTE);
+    var unused = a.propose(Bytes.ofLong(1));
+    runtime.advance(MINUTE);
+    var read = a.query(ReadMode.LOCAL, () -> true);
+    runtime.advance(MINUTE);
+    assertThat(read).isCompletedExceptionally();
+  }
+
+  @Test
+  void objectsWorkAgainAfterARemovalDuringTheirStart() {
+    ReplicatedObjects others = new ReplicatedObjects();
+    var unused = others.addLock("lock");
+    RaftNode<?> a = open(A, others, A);
+    ReplicatedObjects objects = new ReplicatedObjects();
+    ReplicatedLock lock = objects.addLock("lock");
+    var b = open(B, objects, A);
+    runtime.join(a.addMember(B, "b"));
+    runtime.advance(MINUTE);
+    // As a learner, it can be removed while it is cut off.
+    runtime.join(
+        a.changeMembership(
+            new MembershipChange(
+                Optional.empty(), new TreeSet<>(List.of(A)), new TreeSet<>(List.of(B)), true)));
+    runtime.advance(MINUTE);
+    b.setMetrics(
+        new RaftMetrics() {
+          @Override
+          public void onCommitted(long nanos) {
+            network.isolate(B);
+          }
+        });
+    var connected = objects.connect(b);
+    runtime.runDueTasks();
+    b.setMetrics(new RaftMetrics() {});
+    runtime.join(a.removeMember(B));
+    runtime.advance(MINUTE);
+    network.heal();
+    runtime.advance(MINUTE);
+    assertThat(connected).isCompletedExceptionally();
+    runtime.join(a.addMember(B, "b"));
+    runtime.advance(MINUTE);
+    assertThat(runtime.join(lock.acquire()).token()).isOne();
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {
