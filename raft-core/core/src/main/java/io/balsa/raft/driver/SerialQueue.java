@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 /** Runs tasks one after another on a shared thread pool. An empty queue occupies no thread. Thread-safe. */
 final class SerialQueue {
   private final Executor pool;
-  private final int tasksMax;
+  private final long tasksMax;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private boolean running;
 
-  SerialQueue(Executor pool, int tasksMax) {
+  SerialQueue(Executor pool, long tasksMax) {
     this.pool = pool;
     this.tasksMax = tasksMax;
   }

@@ -67,7 +67,8 @@ final class SnapshotReceiver {
     this.host = context.host();
     this.snapshots = context.snapshots();
     this.inbox = context.inbox();
-    this.writes = new SerialQueue(context.executors()::read, 2 * host.config().inflightChunksMax());
+    this.writes =
+        new SerialQueue(context.executors()::read, 2L * host.config().inflightChunksMax());
     this.timeoutNanos = SnapshotTransfer.TIMEOUTS_MAX * host.config().electionTimeoutNanos();
   }
 

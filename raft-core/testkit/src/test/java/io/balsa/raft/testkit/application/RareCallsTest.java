@@ -48,6 +48,8 @@ final class RareCallsTest {
 
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MemoryNetwork network = new MemoryNetwork(runtime);
+  private final RaftConfig.Builder config =
+      RaftConfig.builder().bootstrapQuorum(RaftConfig.BootstrapQuorum.MAJORITY);
 
   @Test
   void removalWaitsForTheInitialVoterThatTheNewMajorityNeeds() {
@@ -99,6 +101,15 @@ final class RareCallsTest {
     a.awaitLeader(MINUTE);
 
     assertThat(sendChunks(a, 0, 24, 16, 8)).endsWith(32L);
+  }
+
+  @Test
+  void chunksAreAcceptedWithAnUnlimitedWindow() {
+    config.inflightChunksMax(Integer.MAX_VALUE);
+    RaftNode<?> a = open(A, new RegisterMap(), A);
+    a.awaitLeader(MINUTE);
+
+    assertThat(sendChunks(a, 0, 8)).endsWith(16L);
   }
 
   /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
@@ -197,7 +208,7 @@ final class RareCallsTest {
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {
     return RaftHost.builder(self)
         .runtime(runtime)
-        .config(RaftConfig.builder().bootstrapQuorum(RaftConfig.BootstrapQuorum.MAJORITY).build())
+        .config(config.build())
         .transport(network.transport(self))
         .logStore(new MemoryLogStore())
         .snapshotStore(new MemorySnapshotStore())
