@@ -193,6 +193,7 @@ final class MemberBootstrap {
         others().stream().map(url -> peerPorts.requestMembers(url, linearizable, timeout)).toList();
     List<MembersResponse> answers = new ArrayList<>();
     for (CompletableFuture<MembersResponse> answer : queries) {
+      await(runtime, answer, timeout); // Unlike join, this reacts to an interrupt.
       try {
         answers.add(runtime.join(answer));
       } catch (CompletionException e) {
@@ -204,8 +205,12 @@ final class MemberBootstrap {
 
   /** Blocks between two queries. Throws a {@link StartupException} if the thread is interrupted. */
   static void pause(RaftRuntime runtime, Duration duration) {
+    await(runtime, new CompletableFuture<>(), duration);
+  }
+
+  private static void await(RaftRuntime runtime, CompletableFuture<?> event, Duration timeout) {
     try {
-      var unused = runtime.await(new CompletableFuture<>(), duration);
+      var unused = runtime.await(event, timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while querying the other members", e);

@@ -193,8 +193,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Throws a {@link StartupException} if the path exists on this machine, but this process can't use it as a directory. */
   public static void requireAccess(Path dir) {
-    if (Files.notExists(dir)) {
-      return;
+    if (!Files.exists(dir)) {
+      return; // If a parent is inaccessible, opening the directory reports why.
     }
     if (!Files.isDirectory(dir)) {
       throw new StartupException("the data directory " + dir + " is not a directory");

@@ -79,7 +79,7 @@ final class DataDirectoryTest {
         .hasMessageContaining("is not a directory");
     assertThatThrownBy(() -> DataDirectory.open(file.resolve("below"), SELF))
         .isInstanceOf(StartupException.class)
-        .hasMessageContaining("is not a directory");
+        .hasMessageContaining("can't use the data directory");
   }
 
   @Test

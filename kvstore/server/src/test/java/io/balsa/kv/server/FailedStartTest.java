@@ -1,0 +1,57 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.peer.TcpPeerPort;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts that fail because of real threads and file systems. */
+@Timeout(60)
+final class FailedStartTest {
+  /** The link stands for a parent directory without permissions, which wouldn't stop root. */
+  @Test
+  void inaccessibleDataDirectoryIsReportedWithItsCause(@TempDir Path dir) throws IOException {
+    Path loop = Files.createSymbolicLink(dir.resolve("loop"), dir.resolve("loop"));
+
+    assertThatThrownBy(() -> KvServer.start(config("--data-dir=" + loop.resolve("data"))))
+        .isInstanceOf(StartupException.class)
+        .hasCauseInstanceOf(IOException.class);
+  }
+
+  @Test
+  void interruptEndsTheWaitForASilentMember() throws IOException {
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+      ServerConfig config =
+          config(
+              "--name=a",
+              "--initial-cluster=a=http://localhost:2380,b=http://127.0.0.1:"
+                  + silent.getLocalPort());
+      TcpPeerPort port = new TcpPeerPort(config);
+      Thread.currentThread().interrupt();
+      try {
+        assertThatThrownBy(() -> MemberBootstrap.identify(config, MemberEnvironment.SYSTEM, port))
+            .isInstanceOf(StartupException.class)
+            .hasCauseInstanceOf(InterruptedException.class);
+      } finally {
+        assertThat(Thread.interrupted()).isTrue();
+      }
+    }
+  }
+
+  private static ServerConfig config(String... flags) {
+    return ServerConfig.of(Flags.parse(List.of(flags), new TreeMap<>()));
+  }
+}
