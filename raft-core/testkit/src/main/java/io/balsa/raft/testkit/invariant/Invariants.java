@@ -88,6 +88,7 @@ public final class Invariants implements Property {
     appliedGrows.onStepped(node);
     boundsOrdered.onStepped(node);
     snapshotCoversBase.onStepped(node);
+    voteOnce.onStepped(node);
     witnessRules.onStepped(node);
   }
 

@@ -3,6 +3,9 @@ package io.balsa.raft.testkit.invariant;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
+import io.balsa.raft.model.Role;
+import io.balsa.raft.protocol.quorum.JointQuorum;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -10,7 +13,7 @@ import java.util.TreeSet;
 
 /**
  * A node votes for at most one candidate in a term, even if the node restarts during that term (paper §5.2). Both the
- * stored votes and the votes in messages are checked.
+ * stored votes and the votes in messages are checked. A leader has received the votes of a quorum in its own term.
  */
 public final class VoteOnce implements Property {
   /** The candidate that received each node's vote, by node and term. */
@@ -21,6 +24,23 @@ public final class VoteOnce implements Property {
    * but never sends this vote.
    */
   private final Set<NodeId> wiped = new TreeSet<>();
+
+  private final Set<Long> termsWithLeader = new HashSet<>();
+
+  @Override
+  public void onStepped(NodeView node) {
+    long term = node.status().term();
+    if (node.status().role() == Role.LEADER && termsWithLeader.add(term)) {
+      boolean isElected =
+          new JointQuorum(node.status().membership().membership())
+              .isMetBy(
+                  voter ->
+                      voter.equals(node.id())
+                          || node.id().equals(votes.getOrDefault(voter, Map.of()).get(term)));
+      PropertyViolation.check(
+          isElected, this, "%s leads term %d without the votes of a quorum", node.id(), term);
+    }
+  }
 
   @Override
   public void onWiped(NodeView node) {

@@ -15,9 +15,13 @@ final class DiskFaults<S extends StateMachine<?>> {
 
   /** Stalls the next write, before or after its data has become durable. */
   void stall() {
-    SimNode<S> node = phase.interestingNode();
+    SimNode<S> node =
+        phase.nodes().stream()
+            .filter(each -> each.isLeader() && phase.random().nextBoolean())
+            .findFirst()
+            .orElseGet(phase::interestingNode);
     phase.start(Coverage.DISK_STALL, "the disk of " + node.id() + " stalls");
-    long nanos = phase.between(50, 3_000);
+    long nanos = phase.between(50, 4_000);
     node.disk().stall(nanos);
     if (node.isRunning() && phase.random().nextBoolean()) {
       node.process().stall("balsa-log", nanos);

@@ -13,7 +13,9 @@ import io.balsa.raft.protocol.ReadDecision;
 import io.balsa.raft.protocol.Ready;
 import io.balsa.raft.testkit.invariant.Invariants;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,10 @@ final class ObservedCore implements CoreObserver {
   private final Invariants invariants;
   private final AppendLimits appends;
   private final Set<Long> undecidedProposals = new HashSet<>();
-  private final Set<Long> undecidedReads = new HashSet<>();
+
+  /** The commit index of the whole cluster at the start of each read. */
+  private final Map<Long, Long> undecidedReads = new HashMap<>();
+
   private @Nullable CoreEvents events;
   private long acceptedThrough;
 
@@ -82,7 +87,7 @@ final class ObservedCore implements CoreObserver {
       undecidedProposals.add(change.proposalId());
       simulation.memberships().onDecided(change.change());
     } else if (input instanceof Input.ReadBarrier read) {
-      undecidedReads.add(read.readId());
+      undecidedReads.put(read.readId(), invariants.committed().lastIndex());
     }
     appends.onInput(input);
     Objects.requireNonNull(events).onInput(input);
@@ -130,7 +135,18 @@ final class ObservedCore implements CoreObserver {
       }
     }
     for (ReadDecision decision : ready.reads()) {
-      checkPending(undecidedReads.remove(decision.readId()), decision);
+      long floor = undecidedReads.getOrDefault(decision.readId(), 0L);
+      checkPending(undecidedReads.remove(decision.readId()) != null, decision);
+      if (decision instanceof ReadDecision.Granted granted && granted.readIndex() < floor) {
+        throw new PropertyViolation(
+            "ReadIndexIsCurrent",
+            node.id()
+                + " decides "
+                + granted
+                + ", but "
+                + floor
+                + " was committed before the read began");
+      }
     }
   }
 

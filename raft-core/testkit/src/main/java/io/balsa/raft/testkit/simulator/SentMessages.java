@@ -57,6 +57,7 @@ final class SentMessages {
       }
     } else if (message.message() instanceof Message.ProposeRequest) {
       proposals.put(from.linkTo(to), sent);
+      maybeReplayLater(sent, Coverage.PROPOSAL_REPLAYED);
     } else if (message.message() instanceof Message.InstallSnapshotRequest) {
       onChunk.accept(from.linkTo(to));
       onChunk = link -> {};
@@ -64,12 +65,16 @@ final class SentMessages {
     if (random.nextInt(ONE_IN) == 0) {
       addToSample(sent);
     }
-    if (to.isDown() && simulation.swarm().has(FaultKind.REPLAYS) && random.nextBoolean()) {
+    if (to.isDown()) {
+      maybeReplayLater(sent, Coverage.DELIVERED_TO_NEXT_INCARNATION);
+    }
+  }
+
+  private void maybeReplayLater(Sent sent, Coverage kind) {
+    if (simulation.swarm().has(FaultKind.REPLAYS) && random.nextBoolean()) {
       simulation
           .world()
-          .after(
-              random.nextLong(2 * simulation.swarm().electionNanos),
-              () -> replay(sent, Coverage.DELIVERED_TO_NEXT_INCARNATION));
+          .after(random.nextLong(2 * simulation.swarm().electionNanos), () -> replay(sent, kind));
     }
   }
 

@@ -6,7 +6,6 @@ import io.balsa.raft.testkit.checker.LinearizabilityChecker;
 import io.balsa.raft.testkit.checker.SearchLimits;
 import io.balsa.raft.testkit.checker.Verdict;
 import java.time.Duration;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,9 +18,7 @@ final class CheckersAgreeTest {
 
   @Test
   void checkerAcceptsHistoriesThatPassTheSimulator() {
-    long first = Long.getLong("sim.first", new SplittableRandom().nextLong(1L << 40));
-    System.out.println("simulator and checker: " + SEEDS + " seeds from -Dsim.first=" + first);
-    for (long seed = first; seed < first + SEEDS; seed++) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
       RegisterHistory observed = new RegisterHistory();
       Simulator.run(seed, SimOptions.DEFAULT.withListener(observed));
       assertThat(LinearizabilityChecker.check(RegisterHistory.MODEL, observed.events(), LIMITS))

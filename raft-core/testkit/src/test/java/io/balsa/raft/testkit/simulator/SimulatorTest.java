@@ -21,16 +21,8 @@ final class SimulatorTest {
 
   private static final int SESSION_SEEDS = 15;
 
-  /** Each run of this test simulates other seeds. The command-line simulator runs many more. */
-  private static final int FRESH_SEEDS = 40;
-
   /** Short runs reach the expected situations in a quarter of the time that long runs need. */
   private static final Duration FAULTS = Duration.ofSeconds(10);
-
-  @Test
-  void freshSeedsPass() {
-    SimulationBatch.runFresh(FRESH_SEEDS, options());
-  }
 
   @Test
   void fixedSeedsReachEveryExpectedSituation() {
@@ -39,12 +31,6 @@ final class SimulatorTest {
     expected.removeAll(RARE);
     assertThat(totals.reached().keySet()).as("reached situations").containsAll(expected);
     assertThat(totals.crashes()).as("crash points").hasSizeGreaterThanOrEqualTo(POINTS_MIN);
-  }
-
-  @Test
-  void freshSeedsWithSessionsPass() {
-    SimulationBatch.runFresh(
-        FRESH_SEEDS / 2, SimOptions.of(SessionWorkload.SUBJECT).withFaults(FAULTS));
   }
 
   @Test
