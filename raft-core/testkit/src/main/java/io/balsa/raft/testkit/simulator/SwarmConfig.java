@@ -94,8 +94,8 @@ final class SwarmConfig {
 
   private final FaultSwitches switches;
 
-  /** @param hasTinyState whether snapshots have only a few dozen bytes, so that only tiny chunks split them */
-  SwarmConfig(World world, RunScope scope, boolean hasTinyState) {
+  /** @param hasRegisters whether the state is a {@link RegisterMap}, whose snapshots only tiny chunks split */
+  SwarmConfig(World world, RunScope scope, boolean hasRegisters) {
     SplittableRandom random = world.random("swarm");
     switches = world.switches();
     nodes = pick(random, 3, 3, 3, 3, 5, 5, 5, 5, 1, 2, 4, 7);
@@ -119,11 +119,10 @@ final class SwarmConfig {
     segmentBytes = pick(random, 4, 4, 8, 16) << 10;
     clients = Math.min(random.nextInt(1, 9), scope.clientsMax());
     readShare = random.nextDouble() * 0.8;
-    // Steady load takes most of a run's time, so it is usually light. Bursts accompany the faults.
-    thinkNanos =
-        clients
-            * MILLI
-            * (random.nextInt(16) == 0 ? random.nextLong(5, 50) : random.nextLong(100, 600));
+    // Steady load takes most of a run's time. The registers need little besides the bursts around
+    // faults, but other state machines must reach deep states within a few seeds.
+    boolean isBusy = random.nextInt(16) == 0 || !hasRegisters;
+    thinkNanos = MILLI * (isBusy ? random.nextLong(1, 200) : clients * random.nextLong(100, 600));
     churn = switches.isEnabled("churn", random.nextBoolean());
     int sparesIfChurn = random.nextInt(1, 4);
     spares = churn ? sparesIfChurn : 0;
@@ -151,12 +150,12 @@ final class SwarmConfig {
     endpoints = switches.isEnabled("endpoints", random.nextBoolean() && hasFeatures && churn);
     refusals = switches.isEnabled("refusals", random.nextBoolean() && hasFeatures);
     longOutage = world.isEnabled("long-outage", witnesses > 0 ? 0.5 : 0.1);
-    raft = drawLimits(world.random("limits"), hasTinyState);
+    raft = drawLimits(world.random("limits"), hasRegisters);
   }
 
   /** Most limits are tiny in some runs, so that the code which enforces them runs often. */
-  private RaftConfig drawLimits(SplittableRandom random, boolean hasTinyState) {
-    int chunkBytes = pick(random, 7, 16, 25, 64) * (hasTinyState ? 1 : 256);
+  private RaftConfig drawLimits(SplittableRandom random, boolean hasRegisters) {
+    int chunkBytes = pick(random, 7, 16, 25, 64) * (hasRegisters ? 1 : 256);
     long slowRate = 20L * chunkBytes * World.SECOND / electionNanos;
     return RaftConfig.builder()
         .electionTimeout(Duration.ofNanos(electionNanos))

@@ -217,10 +217,12 @@ final class FaultyStateMachineTest {
 
   @Test
   void exceptionIsReportedWithItsCommand() {
-    Finding finding = seeds(Throwing::new).run(1, SCOPE).orElseThrow();
+    List<Finding> findings = findings(Throwing::new);
+    assertThat(findings).hasSizeGreaterThan(SEEDS / 2);
+    Finding finding = findings.get(0);
     assertThat(finding.property()).isEqualTo("IllegalStateException");
     assertThat(finding.report())
-        .containsPattern("^seed 1: n\\d has failed while it applied a command: .*: unexpected\n")
+        .containsPattern("^seed \\d+: n\\d has failed while it applied a command: .*: unexpected\n")
         .containsPattern("\n  command 2\\d@t\\d+ +0x")
         .containsPattern("\n +at .*Throwing.apply\\(FaultyStateMachineTest.java:\\d+\\)\n")
         .containsPattern("\n  last commands(\n    \\d+@t\\d+ +0x.+ → \\d+){8}$");
