@@ -3,6 +3,7 @@ package io.balsa.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.testkit.simulator.Coverage;
+import io.balsa.raft.testkit.zoo.PlantedBug;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,9 +128,8 @@ final class TrapsTest {
     return false;
   }
 
-  private static boolean isBugOrFault(String name) throws IOException {
-    return Files.readAllLines(KIT.resolve("main/resources/zoo/core-bugs.txt"))
-            .contains("=== " + name)
+  private static boolean isBugOrFault(String name) {
+    return PlantedBug.all().stream().anyMatch(bug -> bug.name().equals(name))
         || Arrays.stream(Coverage.values()).anyMatch(fault -> fault.name().equals(name));
   }
 }
