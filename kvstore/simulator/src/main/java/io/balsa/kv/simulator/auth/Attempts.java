@@ -104,8 +104,6 @@ final class Attempts {
     KeySpan queue = KeySpan.ofPrefix(key.key().toStringUtf8() + "/");
     LeaderKey leader =
         LeaderKey.newBuilder().setName(key.key()).setKey(key.key()).setRev(1).build();
-    String user = pick(random, USERS);
-    String role = coin ? AuthState.ROOT : pick(random, ROLES);
     return switch (rpc) {
       case RANGE ->
           reading(span).checked(coin ? LOCALLY : LINEARIZABLY, span.range().setSerializable(coin));
@@ -133,25 +131,6 @@ final class Attempts {
       case LEASE_TIME_TO_LIVE ->
           reading(leasedKey(id))
               .checked(LINEARIZABLY, LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true));
-      case LEASE_LEASES, MEMBER_LIST, STATUS, CLUSTER_STATUS -> checked(PER_RESPONSE, empty());
-      case ALARM ->
-          coin
-              ? checked(PER_RESPONSE, empty())
-              : needing(Rights::isRoot)
-                  .checked(
-                      LINEARIZABLY,
-                      AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.DEACTIVATE));
-      case HASH, HASH_KV, SNAPSHOT -> needing(Rights::isRoot).checked(PER_RESPONSE, empty());
-      case DEFRAGMENT -> needing(Rights::isRoot).checked(LOCALLY, empty());
-      case USER_ADD ->
-          needing(Rights::isRoot)
-              .checked(LINEARIZABLY, Administrator.withoutPassword(AuthState.ROOT));
-      case USER_GET ->
-          needing(rights -> rights.isRoot() || rights.isUser(user))
-              .checked(LINEARIZABLY, AuthUserGetRequest.newBuilder().setName(user));
-      case ROLE_GET ->
-          needing(rights -> rights.isRoot() || rights.hasRole(role))
-              .checked(LINEARIZABLY, AuthRoleGetRequest.newBuilder().setRole(role));
       case LOCK ->
           reading(queue)
               .writing(queue)
@@ -180,6 +159,33 @@ final class Attempts {
                   LOCALLY, ListKeysRequest.newBuilder().setPrefix(span.key()).setSeparator("/"));
       case KEY_HISTORY ->
           reading(key).checked(LOCALLY, KeyHistoryRequest.newBuilder().setKey(key.key()));
+      default -> withoutKeys(coin);
+    };
+  }
+
+  private Attempt withoutKeys(boolean coin) {
+    String user = pick(random, USERS);
+    String role = coin ? AuthState.ROOT : pick(random, ROLES);
+    return switch (rpc) {
+      case LEASE_LEASES, MEMBER_LIST, STATUS, CLUSTER_STATUS -> checked(PER_RESPONSE, empty());
+      case ALARM ->
+          coin
+              ? checked(PER_RESPONSE, empty())
+              : needing(Rights::isRoot)
+                  .checked(
+                      LINEARIZABLY,
+                      AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.DEACTIVATE));
+      case HASH, HASH_KV, SNAPSHOT -> needing(Rights::isRoot).checked(PER_RESPONSE, empty());
+      case DEFRAGMENT -> needing(Rights::isRoot).checked(LOCALLY, empty());
+      case USER_ADD ->
+          needing(Rights::isRoot)
+              .checked(LINEARIZABLY, Administrator.withoutPassword(AuthState.ROOT));
+      case USER_GET ->
+          needing(rights -> rights.isRoot() || rights.isUser(user))
+              .checked(LINEARIZABLY, AuthUserGetRequest.newBuilder().setName(user));
+      case ROLE_GET ->
+          needing(rights -> rights.isRoot() || rights.hasRole(role))
+              .checked(LINEARIZABLY, AuthRoleGetRequest.newBuilder().setRole(role));
       default -> needing(Rights::isRoot).checked(LINEARIZABLY, empty());
     };
   }

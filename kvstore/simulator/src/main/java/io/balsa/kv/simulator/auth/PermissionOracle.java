@@ -224,6 +224,9 @@ final class PermissionOracle implements CallOracle {
     }
 
     void onSend(Message response) {
+      if (token != null && call.rpc() == Rpc.WATCH) {
+        token.onLastUse(call, process);
+      }
       if (response instanceof WatchResponse watch && watch.getCanceled()) {
         checkRefusal(watch.getCancelReason());
       } else if (!reportsMissingLease(response)) {
@@ -247,8 +250,9 @@ final class PermissionOracle implements CallOracle {
       } else if (call.rpc() != Rpc.LEASE_LEASES) { // It also needs the keys of all leases.
         checkRefusal(status.text());
       }
-      if (token != null) {
-        token.onEnd(call, process);
+      // A watch uses its token after a read barrier, which can outlast the call.
+      if (token != null && call.rpc() != Rpc.WATCH) {
+        token.onLastUse(call, process);
       }
     }
 

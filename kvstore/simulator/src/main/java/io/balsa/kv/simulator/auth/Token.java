@@ -2,7 +2,6 @@ package io.balsa.kv.simulator.auth;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.auth.AuthConfig;
-import io.balsa.kv.call.Rpc;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.member.MemberProcess;
 import java.nio.charset.StandardCharsets;
@@ -91,10 +90,9 @@ final class Token {
     return () -> isExpired;
   }
 
-  /** A watch uses its token after a read barrier, which can outlast the call. */
-  void onEnd(SimCall call, MemberProcess process) {
-    if (call.rpc() != Rpc.WATCH) {
-      sessions.openCalls.removeIf(call::equals);
+  /** Reports that the member won't look the token up again for this call. Idempotent. */
+  void onLastUse(SimCall call, MemberProcess process) {
+    if (sessions.openCalls.removeIf(call::equals)) {
       sessions.onUse(process);
     }
   }
