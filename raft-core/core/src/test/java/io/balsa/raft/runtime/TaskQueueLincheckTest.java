@@ -14,7 +14,7 @@ final class TaskQueueLincheckTest {
   void laneEndsAfterItHasRunEachAcceptedTaskAlone() {
     TimerThread timers = new TimerThread();
     Lincheck.runConcurrentTest(
-        300,
+        3_000,
         () -> {
           Workers workers = new Workers();
           workers.stop();
