@@ -27,6 +27,7 @@ import io.balsa.raft.model.Entry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
@@ -199,7 +200,7 @@ public final class AuthWorkload implements Workload, MemberListener {
     calls.forEach(SimCall::cancel);
   }
 
-  /** A new user can log in, and use the token on every voter. */
+  /** A new user can log in, and use the token on every voter, but not after it has expired. */
   @Override
   public void check() {
     SimClient root = newClient("root");
@@ -223,6 +224,11 @@ public final class AuthWorkload implements Workload, MemberListener {
       }
       policies.compare(member.process().orElseThrow(), context.state());
     }
+    run.sleep(random.nextLong(2 * SECOND));
+    Visitor late = new Visitor(carol, attempts.next(Rpc.RANGE));
+    late.start();
+    run.awaitNone(
+        () -> Optional.of(late.call).filter(SimCall::isOpen).map(call -> call + " doesn't end"));
   }
 
   private SimClient newClient(String name) {
