@@ -8,6 +8,7 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,13 +117,30 @@ public final class TestClusters {
 
   /** Stops all members, and resets their directories to the moment before. The cluster must be idle. */
   static void cutPower(Cluster cluster) throws IOException {
-    for (ClusterMember member : cluster.allMembers()) {
-      Trees.copy(member.dataDir(), member.dir().resolve("crashed"));
-    }
+    // Copying isn't atomic, and even idle members write their commit hints.
+    do {
+      for (ClusterMember member : cluster.allMembers()) {
+        Trees.delete(member.dir().resolve("crashed"));
+        Trees.copy(member.dataDir(), member.dir().resolve("crashed"));
+      }
+    } while (hasLogChangedSinceCopy(cluster));
     cluster.stopAll();
     for (ClusterMember member : cluster.allMembers()) {
       Trees.delete(member.dataDir());
       Files.move(member.dir().resolve("crashed"), member.dataDir());
     }
+  }
+
+  private static boolean hasLogChangedSinceCopy(Cluster cluster) throws IOException {
+    for (ClusterMember member : cluster.allMembers()) {
+      Path log = member.dataDir().resolve("log");
+      for (String name : Disk.ofSystem().list(log)) {
+        Path copy = member.dir().resolve("crashed/log").resolve(name);
+        if (!Files.exists(copy) || Files.mismatch(log.resolve(name), copy) >= 0) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 }
