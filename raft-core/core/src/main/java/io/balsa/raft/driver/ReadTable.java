@@ -4,10 +4,10 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.ReadDecision;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,8 @@ final class ReadTable {
   private final AtomicInteger open = new AtomicInteger();
 
   /** The open reads, roughly ordered by deadline. Completed reads are removed when they reach the head of the queue. */
-  private final Deque<PendingRead<?>> byDeadline = new ArrayDeque<>();
+  @SuppressWarnings("JdkObsolete") // An ArrayDeque loses its elements if it has no memory to grow.
+  private final Deque<PendingRead<?>> byDeadline = new LinkedList<>();
 
   private final Map<Long, List<PendingRead<?>>> byBarrier = new HashMap<>();
   private long nextBarrierId;

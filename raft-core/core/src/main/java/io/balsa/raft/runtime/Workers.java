@@ -1,8 +1,8 @@
 package io.balsa.raft.runtime;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedList;
 import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,8 @@ final class Workers {
   private final ArrayList<Worker> workers = new ArrayList<>();
 
   /** The queues for which no thread could be started. Guarded by the monitor of this object. */
-  private final Queue<TaskQueue> unserved = new ArrayDeque<>();
+  @SuppressWarnings("JdkObsolete") // An ArrayDeque loses its elements if it has no memory to grow.
+  private final Queue<TaskQueue> unserved = new LinkedList<>();
 
   private volatile boolean isStopped;
 
