@@ -283,8 +283,8 @@ public final class RaftConfig {
     }
 
     /**
-     * The maximum size of the entries in one append message. A larger entry is sent in a message of its own. Default:
-     * 1 MiB.
+     * The maximum size of the entries in one append message. A larger entry is sent in a message of its own. Also limits
+     * a batch of proposals. Default: 1 MiB.
      */
     public Builder appendBytesMax(long value) {
       appendBytesMax = value;
