@@ -108,6 +108,11 @@
     <scenario.rewrite>false</scenario.rewrite>
     <!-- Too slow for every build; see the profile "lincheck". -->
     <excludedGroups>lincheck</excludedGroups>
+    <!--
+      Options for the JVMs that the build starts. Most of them end before the optimizing compiler pays off, and spend much of their
+      time on loading classes and on page faults. Systems without huge pages ignore that option.
+    -->
+    <quick.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</quick.jvm>
   </properties>
 
   <dependencyManagement>
@@ -471,8 +476,10 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.6</version>
           <configuration>
+            <argLine>-Xmx512m ${quick.jvm}</argLine>
             <systemPropertyVariables>
-              <balsa.test.fork>0${surefire.forkNumber}</balsa.test.fork>
+              <!-- Negative, because Surefire may use the same numbers at the same time in another module. -->
+              <balsa.test.fork>-${surefire.forkNumber}</balsa.test.fork>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -550,14 +557,13 @@
         <configuration>
           <useModulePath>false</useModulePath>
           <trimStackTrace>false</trimStackTrace>
-          <!-- Most tests end before the optimizing compiler pays off. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <argLine>-Xmx1g ${quick.jvm}</argLine>
           <systemPropertyVariables>
             <scenario.rewrite>${scenario.rewrite}</scenario.rewrite>
             <!-- Every build simulates the same seeds, unless -Dsim.first overrides this. -->
             <sim.first>1</sim.first>
-            <!-- Gives each test process its own ports. Without the 0, Maven would replace the unknown property by an empty text. -->
-            <balsa.test.fork>0${surefire.forkNumber}</balsa.test.fork>
+            <!-- Gives each test process its own ports. Without the +, Maven would replace the unknown property by an empty text. -->
+            <balsa.test.fork>+${surefire.forkNumber}</balsa.test.fork>
           </systemPropertyVariables>
         </configuration>
       </plugin>

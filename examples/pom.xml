@@ -90,7 +90,6 @@
           <configuration>
             <useModulePath>false</useModulePath>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
             <environmentVariables>
               <!-- For the members that the tests start. -->
               <BALSA_JIT>quick</BALSA_JIT>

@@ -28,7 +28,7 @@
 
   <build>
     <plugins>
-      <!-- target/dist belongs to the module packaging, which is built before this one. -->
+      <!-- target/dist belongs to the module packaging, which may be built before this one. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>

@@ -113,7 +113,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- SimulateTest swaps planted bugs into its JVM. -->
-          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
+          <argLine>-Xmx1g ${quick.jvm} -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading</argLine>
           <forkCount>2</forkCount>
         </configuration>
       </plugin>
@@ -126,7 +126,9 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- These tests mostly wait for the processes that they start. -->
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
+          <!-- Starts with the longest one, ChaosProcessIT. -->
+          <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>
     </plugins>

@@ -32,7 +32,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>2</forkCount>
+          <!-- Tests with real threads mostly wait. -->
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <plugin>

@@ -61,32 +61,23 @@
     <plugins>
       <!-- The checker is compiled ahead of time: loading it from source would take seconds. -->
       <plugin>
-        <groupId>com.theoryinpractise</groupId>
-        <artifactId>clojure-maven-plugin</artifactId>
-        <version>1.9.3</version>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
             <id>compile-checker</id>
             <phase>compile</phase>
             <goals>
-              <goal>compile</goal>
+              <goal>exec</goal>
             </goals>
+            <configuration>
+              <!-- The launchers set exec.skip to omit the server's class archive. -->
+              <skip>false</skip>
+              <executable>${java.home}/bin/java</executable>
+              <commandlineArgs>${quick.jvm} -cp %classpath${path.separator}src/main/clojure -Dclojure.compile.path=target/classes clojure.lang.Compile balsa.checker.reader balsa.checker.core</commandlineArgs>
+            </configuration>
           </execution>
         </executions>
-        <configuration>
-          <sourceDirectories>
-            <sourceDirectory>src/main/clojure</sourceDirectory>
-          </sourceDirectories>
-          <namespaces>
-            <namespace>balsa.checker.core</namespace>
-            <namespace>balsa.checker.reader</namespace>
-          </namespaces>
-          <compileDeclaredNamespaceOnly>true</compileDeclaredNamespaceOnly>
-          <!-- No sources in the jar: Clojure would load them instead of the classes, which have the same time there. -->
-          <copiedNamespaces>
-            <copiedNamespace>!.*</copiedNamespace>
-          </copiedNamespaces>
-        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

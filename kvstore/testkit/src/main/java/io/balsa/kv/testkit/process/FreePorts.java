@@ -16,10 +16,11 @@ public final class FreePorts {
   public static final String HOST = "127.0.0.1";
 
   // Below the ephemeral range, so that an outgoing connection can't occupy the port of a member
-  // that is down. Up to six test processes that run at the same time have separate ranges.
-  private static final int SIZE = 3_400;
+  // that is down. Test processes that run at the same time have separate ranges: unit tests are
+  // numbered from 1 upwards, and integration tests from -1 downwards.
+  private static final int SIZE = 1_450;
   private static final int FROM =
-      12_000 + SIZE * Math.floorMod(Integer.getInteger("balsa.test.fork", 1) - 1, 6);
+      12_000 + SIZE * Math.floorMod(Integer.getInteger("balsa.test.fork", 0), 14);
 
   private static int next = ThreadLocalRandom.current().nextInt(SIZE);
 
