@@ -1,6 +1,7 @@
 package io.balsa.kv.keys;
 
 import com.google.protobuf.Message;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.Rpc;
@@ -24,6 +25,8 @@ import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateMachine;
@@ -45,6 +48,7 @@ public final class KvService implements Feature {
   private final RequestValidator check;
   private final Scheduler reads;
   private final PrefixTraffic traffic;
+  private final ClientMemory clientMemory;
 
   public KvService(MemberContext context, RequestValidator check) {
     this.router = context.router();
@@ -52,6 +56,7 @@ public final class KvService implements Feature {
     this.check = check;
     this.reads = context.scheduler();
     this.traffic = context.traffic();
+    this.clientMemory = context.memory();
   }
 
   @Override
@@ -180,11 +185,17 @@ public final class KvService implements Feature {
 
   private <T extends Message> CompletableFuture<T> write(
       KvCommand.Builder command, Class<T> responseType, Call call, UnaryOperator<T> finish) {
+    if (clientMemory.responses().isOverdrawn() && RequestValidator.asksForData(command)) {
+      clientMemory.rejections().add(Reason.UNREAD_RESPONSES);
+      throw KvError.TOO_MANY_REQUESTS.exception(); // Better than an effect without a response.
+    }
     return router.propose(
         command,
         result -> {
           T response = finish.apply(CommandResults.of(result, responseType));
-          call.memory().count(response.getSerializedSize());
+          if (!call.memory().tryKeep(response.getSerializedSize())) {
+            throw CommandResults.responseDropped();
+          }
           return response;
         });
   }

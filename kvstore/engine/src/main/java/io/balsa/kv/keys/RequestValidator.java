@@ -8,6 +8,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -86,6 +87,28 @@ public final class RequestValidator {
    */
   static boolean isSerializable(TxnRequest request) {
     return allMatch(request, op -> op.getRequestRange().getSerializable());
+  }
+
+  /**
+   * Whether a write returns previous values or lists. Reads of one key don't count, because compare-and-swap and locks
+   * need them.
+   */
+  static boolean asksForData(KvCommandOrBuilder write) {
+    return write.getPut().getPrevKv()
+        || write.getDeleteRange().getPrevKv()
+        || asksForData(write.getTxn());
+  }
+
+  private static boolean asksForData(TxnRequest request) {
+    return !allMatch(request, op -> !asksForData(op));
+  }
+
+  private static boolean asksForData(RequestOp op) {
+    RangeRequest range = op.getRequestRange();
+    return (!range.getRangeEnd().isEmpty() && range.getLimit() != 1 && !range.getCountOnly())
+        || op.getRequestPut().getPrevKv()
+        || op.getRequestDeleteRange().getPrevKv()
+        || asksForData(op.getRequestTxn());
   }
 
   /** A loop, because streams would be slower for the few operations of most transactions. */

@@ -8,6 +8,9 @@ package io.balsa.kv.model;
 public interface ResultMemory {
   ResultMemory UNLIMITED = bytes -> {};
 
+  /** Responses up to this size aren't counted, because they need no more memory than the call itself. */
+  long UNCOUNTED_BYTES = 4096;
+
   /**
    * Reserves memory. Throws an exception, which ends the read, if the memory isn't available.
    *
@@ -36,10 +39,10 @@ public interface ResultMemory {
 
       @Override
       public void reserve(long bytes) {
-        reserved += bytes;
-        if (reserved > bytesMax) {
+        if (reserved + bytes > bytesMax) {
           throw new ResponseTooLargeException(bytesMax);
         }
+        reserved += bytes;
       }
     };
   }

@@ -15,6 +15,7 @@ public final class ClientRejections {
     TOO_MANY_LARGE_REQUESTS,
     SLOW_REQUEST,
     SLOW_RESPONSE,
+    UNREAD_RESPONSES,
     RATE_LIMIT,
     PREFIX_QUOTA
   }

@@ -16,7 +16,12 @@ public final class CommandResults {
     if (result instanceof KvResult.Failed failed) {
       throw failed.error().exception();
     }
-    throw new CallException(
+    throw responseDropped();
+  }
+
+  /** Returns the error for a command that took effect, but whose response doesn't fit into the memory. */
+  public static CallException responseDropped() {
+    return new CallException(
         Code.RESOURCE_EXHAUSTED,
         "etcdserver: the request was applied, but its response doesn't fit into the"
             + " memory of this member; read fewer keys in a transaction that writes");

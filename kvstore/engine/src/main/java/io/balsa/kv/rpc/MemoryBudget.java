@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A limit on the memory that clients can make this member allocate. Reservations that don't fit wait in the order of
  * their arrival. Small reservations never wait for large ones: they have their own queue, and large ones can use only a
- * part of the budget. Thread-safe; no method blocks.
+ * part of the budget. Reservations that can't wait share an overdraft of a quarter of the budget. Thread-safe;
+ * no method blocks.
  */
 public final class MemoryBudget {
   /** The maximum size of a small reservation. */
@@ -20,17 +21,18 @@ public final class MemoryBudget {
 
   public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4);
 
-  private static final long SPARE_BYTES_MIN = 1 << 20;
-
   private final long bytesMax;
 
   /** The part of the budget that large reservations may use. */
   private final long largeBytesMax;
 
+  private final long overdraftMax;
+
   // The following fields are guarded by `this`.
   private final Set<Reservation> waitingSmall = new LinkedHashSet<>();
   private final Set<Reservation> waitingLarge = new LinkedHashSet<>();
   private long used;
+  private long overdraft;
   private long waits;
 
   private volatile long recentSize;
@@ -41,6 +43,7 @@ public final class MemoryBudget {
   public MemoryBudget(long bytesMax) {
     this.bytesMax = bytesMax;
     this.largeBytesMax = bytesMax - bytesMax / 4;
+    this.overdraftMax = bytesMax / 4;
   }
 
   /** Opens an empty reservation, which the caller must close. */
@@ -48,9 +51,18 @@ public final class MemoryBudget {
     return new Reservation();
   }
 
-  /** Returns the limit for responses that are counted only when sent: the free memory plus a quarter of the budget. */
-  public ResultMemory spare() {
-    return ResultMemory.of(Math.max(SPARE_BYTES_MIN, bytesMax + bytesMax / 4 - used()));
+  /** Returns the limit for results that are created first, and then {@linkplain Reservation#tryOverdraw reserved}. */
+  public synchronized ResultMemory spare() {
+    return ResultMemory.of(Math.max(0, bytesMax - used) + overdraftMax - overdraft);
+  }
+
+  /** Whether the budget is full, and more than half of the overdraft is in use. */
+  public boolean isOverdrawn() {
+    return isFull && overdraft() > overdraftMax / 2;
+  }
+
+  private synchronized long overdraft() {
+    return overdraft;
   }
 
   public long bytesMax() {
@@ -93,6 +105,7 @@ public final class MemoryBudget {
   public final class Reservation implements AutoCloseable {
     // The following fields are guarded by the budget.
     private long bytes;
+    private long overdrawn;
     private long requested;
     private @Nullable CompletableFuture<Void> granted;
     private boolean isClosed;
@@ -113,6 +126,23 @@ public final class MemoryBudget {
           return false;
         }
         resize(total);
+        updateIsFull();
+        return true;
+      }
+    }
+
+    /**
+     * Sets the size of an empty reservation ahead of all waiting ones. Takes free memory, and the rest from the overdraft,
+     * which other reservations can't use up. Returns false if both together are too small.
+     */
+    boolean tryOverdraw(long total) {
+      synchronized (MemoryBudget.this) {
+        long missing = Math.max(0, total - Math.max(0, bytesMax - used));
+        if (isClosed || overdraft + missing > overdraftMax) {
+          return false;
+        }
+        resize(total);
+        setOverdrawn(missing);
         updateIsFull();
         return true;
       }
@@ -156,8 +186,16 @@ public final class MemoryBudget {
     }
 
     private void resize(long total) {
+      if (overdrawn > 0 && total < bytes) {
+        setOverdrawn(Math.max(0, overdrawn - (bytes - total)));
+      }
       used += total - bytes;
       bytes = total;
+    }
+
+    private void setOverdrawn(long total) {
+      overdraft += total - overdrawn;
+      overdrawn = total;
     }
 
     /** Releases the memory and withdraws a pending request. Idempotent. */

@@ -1,5 +1,7 @@
 package io.balsa.kv.rpc;
 
+import static io.balsa.kv.model.ResultMemory.UNCOUNTED_BYTES;
+
 import io.balsa.kv.model.ResponseTooLargeException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -10,9 +12,6 @@ import org.jspecify.annotations.Nullable;
  * for {@link #release}.
  */
 public final class ResponseMemory {
-  /** Smaller responses aren't counted, because they need no more memory than the call itself. */
-  private static final long UNCOUNTED_BYTES = 4096;
-
   /** The factor by which the reservation grows with each attempt. */
   private static final int GROWTH = 4;
 
@@ -88,11 +87,9 @@ public final class ResponseMemory {
     return reservation().exchange(reserved);
   }
 
-  /** Counts a response that was created without a reservation. */
-  public void count(long bytes) {
-    if (bytes > UNCOUNTED_BYTES) {
-      reservation().set(copies * bytes);
-    }
+  /** Reserves memory for the response of a write, which can't wait. Returns false if the response must be dropped. */
+  public boolean tryKeep(long bytes) {
+    return bytes <= UNCOUNTED_BYTES || reservation().tryOverdraw(copies * bytes);
   }
 
   /** Returns the reservation, for a response whose size the caller knows. */

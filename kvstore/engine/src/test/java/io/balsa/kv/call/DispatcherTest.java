@@ -40,7 +40,7 @@ final class DispatcherTest {
 
   private CompletableFuture<Message> handle(Message request, Call call) {
     handled.add(request);
-    call.memory().count(100_000);
+    call.memory().reservation().set(100_000);
     return response;
   }
 

@@ -54,6 +54,19 @@ final class MemoryBudgetTest {
   }
 
   @Test
+  void overdraftIsLimitedAndIndependentOfOtherReservations() {
+    budget.open().set(100 * SMALL);
+    assertThat(budget.isOverdrawn()).isFalse();
+    MemoryBudget.Reservation first = budget.open();
+    assertThat(first.tryOverdraw(3 * SMALL)).isTrue();
+    assertThat(budget.isOverdrawn()).isTrue();
+    assertThat(budget.open().tryOverdraw(SMALL + 1)).isFalse();
+    first.close();
+    assertThat(budget.isOverdrawn()).isFalse();
+    assertThat(budget.open().tryOverdraw(4 * SMALL)).isTrue();
+  }
+
+  @Test
   void closedReservationReleasesItsMemoryAndItsPlaceInTheQueue() {
     MemoryBudget.Reservation first = budget.open();
     MemoryBudget.Reservation second = budget.open();

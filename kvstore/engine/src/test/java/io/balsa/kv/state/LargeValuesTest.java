@@ -3,6 +3,7 @@ package io.balsa.kv.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.ResponseTooLargeException;
@@ -133,6 +134,35 @@ final class LargeValuesTest {
     assertThat(kv.machine.apply(id, CommandCodec.encode(KvCommand.newBuilder().setTxn(txn))))
         .isEqualTo(new KvResult.ResponseDropped());
     assertThat(kv.value("after")).isEqualTo("1");
+  }
+
+  @Test
+  void droppedResponseLeavesItsMemoryToTheNextCommand() {
+    fill();
+    kv.responseBytes = 2 * VALUE_BYTES;
+    RangeRequest.Builder all = KeySpan.ofPrefix("k").range();
+    assertThat(applyTogether(all.build(), all.setLimit(1).build()))
+        .hasExactlyElementsOfTypes(KvResult.ResponseDropped.class, KvResult.Ok.class);
+  }
+
+  @Test
+  void smallResponseNeedsNoFreeMemory() {
+    fill();
+    kv.responseBytes = 0;
+    assertThat(applyTogether(KeySpan.ofPrefix("k").range().setLimit(1).setKeysOnly(true).build()))
+        .hasExactlyElementsOfTypes(KvResult.Ok.class);
+  }
+
+  private List<KvResult> applyTogether(RangeRequest... ranges) {
+    List<Entry> commands = new ArrayList<>();
+    EntryId id = kv.machine.lastApplied();
+    for (RangeRequest range : ranges) {
+      id = new EntryId(kv.term, id.index() + 1);
+      KvCommand.Builder command = KvCommand.newBuilder();
+      command.getTxnBuilder().addSuccessBuilder().setRequestRange(range);
+      commands.add(Entry.command(id, CommandCodec.encode(command)));
+    }
+    return kv.machine.applyAll(commands, id);
   }
 
   @Test

@@ -23,14 +23,15 @@ import io.balsa.kv.state.rows.VersionRow;
 public final class TxnWriter implements TxnEvaluator.Ops {
   private final MvccWriter writer;
   private final KeyCounter counter;
-  private final ResultMemory memory;
+  private final ResultMemory batchMemory;
+  private long responseBytes;
   private boolean isResponseDropped;
 
   /** @param counter counts keys in the state that the operations so far have created */
-  public TxnWriter(MvccWriter writer, KeyCounter counter, ResultMemory memory) {
+  public TxnWriter(MvccWriter writer, KeyCounter counter, ResultMemory batchMemory) {
     this.writer = writer;
     this.counter = counter;
-    this.memory = memory;
+    this.batchMemory = batchMemory;
   }
 
   /** Whether the response didn't fit into this member's memory. This never changes the effect of the command. */
@@ -58,9 +59,9 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     try {
       return isResponseDropped
           ? RangeResponse.getDefaultInstance()
-          : new RangeQuery(request).evaluate(writer.reader(), counter, memory);
+          : new RangeQuery(request).evaluate(writer.reader(), counter, this::growResponse);
     } catch (ResponseTooLargeException e) {
-      isResponseDropped = true;
+      dropResponse();
       return RangeResponse.getDefaultInstance();
     }
   }
@@ -112,12 +113,27 @@ public final class TxnWriter implements TxnEvaluator.Ops {
   private boolean reserve(KeyValue kv) {
     try {
       if (!isResponseDropped) {
-        memory.reserve(RangeSink.KEY_OVERHEAD_BYTES + kv.getSerializedSize());
+        growResponse(RangeSink.KEY_OVERHEAD_BYTES + kv.getSerializedSize());
       }
     } catch (ResponseTooLargeException e) {
-      isResponseDropped = true;
+      dropResponse();
     }
     return !isResponseDropped;
+  }
+
+  /** A small response needs none of the batch's memory, so other commands can't cause its loss. */
+  private void growResponse(long bytes) {
+    batchMemory.reserve(counted(responseBytes + bytes) - counted(responseBytes));
+    responseBytes += bytes;
+  }
+
+  private void dropResponse() {
+    isResponseDropped = true;
+    batchMemory.release(counted(responseBytes));
+  }
+
+  private static long counted(long bytes) {
+    return bytes > ResultMemory.UNCOUNTED_BYTES ? bytes : 0;
   }
 
   private ResponseHeader header() {

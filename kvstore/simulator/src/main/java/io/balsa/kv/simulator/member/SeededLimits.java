@@ -146,7 +146,7 @@ final class SeededLimits {
 
   private ClientMemory tuneClients(ClientMemory usual) {
     return new ClientMemory(
-        new MemoryBudget(choose("responses", usual.responses().bytesMax(), 256 * KIB, 1024 * KIB)),
+        new MemoryBudget(choose("responses", usual.responses().bytesMax(), 256 * KIB, 768 * KIB)),
         usual.requests(),
         new MemoryBudget(choose("watches", usual.watches().bytesMax(), 12 * KIB)),
         usual.leases(),

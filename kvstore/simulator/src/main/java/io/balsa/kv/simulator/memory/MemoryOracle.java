@@ -30,11 +30,13 @@ public final class MemoryOracle implements Workload, CallOracle {
   /** Smaller responses count as part of their call. */
   private static final int COUNTED_RESPONSE_BYTES = 8 << 10;
 
+  private static final Set<Rpc> KEY_CALLS = Set.of(Rpc.RANGE, Rpc.PUT, Rpc.DELETE_RANGE, Rpc.TXN);
+
   private final StoreRun run;
   private final Set<SimCall> openCalls = new LinkedHashSet<>();
 
-  /** The sizes of the large ranges that members have sent, whatever they have reserved for them. */
-  private final Map<SimCall, Integer> sentRanges = new LinkedHashMap<>();
+  /** The sizes of the large responses that members have sent, whatever they have reserved for them. */
+  private final Map<SimCall, Integer> unread = new LinkedHashMap<>();
 
   public MemoryOracle(StoreRun run) {
     this.run = run;
@@ -78,7 +80,8 @@ public final class MemoryOracle implements Workload, CallOracle {
         "cached values",
         caches.values(),
         Math.min(limits.limits().valueCacheBytes(), plan.valueCacheBytes()));
-    // Watch events and the results of writes are only counted when they exist (MemoryBudget.used).
+    // Reads and writes reserve at most one and a half budgets, and onSend checks them exactly. The
+    // rest is for watch events, which are counted for each stream when they already exist.
     within(
         process, "responses", context.memory().responses().used(), 2 * plan.bytes(Part.RESPONSES));
   }
@@ -97,17 +100,23 @@ public final class MemoryOracle implements Workload, CallOracle {
 
   @Override
   public void onSend(SimCall call, Message response) {
-    if (call.rpc() == Rpc.RANGE && response.getSerializedSize() > COUNTED_RESPONSE_BYTES) {
-      sentRanges.keySet().removeIf(sent -> !sent.isHeldByMember());
-      sentRanges.put(call, response.getSerializedSize());
-      long bytes =
-          sentRanges.entrySet().stream()
-              .filter(sent -> sent.getKey().member().equals(call.member()))
-              .mapToLong(Map.Entry::getValue)
-              .sum();
-      MemberProcess process = call.member().process().orElseThrow();
-      within(process, "unread ranges", bytes, memoryOf(call.member()).responses().bytesMax());
+    if (!KEY_CALLS.contains(call.rpc()) || response.getSerializedSize() <= COUNTED_RESPONSE_BYTES) {
+      return;
     }
+    long budget = memoryOf(call.member()).responses().bytesMax();
+    unread.keySet().removeIf(sent -> !sent.isHeldByMember());
+    // A larger read needs only three quarters of the budget to be free, so that it can't starve.
+    unread.put(call, (int) Math.min(response.getSerializedSize(), budget - budget / 4));
+    MemberProcess process = call.member().process().orElseThrow();
+    within(process, "unread ranges", unreadBytes(call.member(), Set.of(Rpc.RANGE)), budget);
+    within(process, "unread responses", unreadBytes(call.member(), KEY_CALLS), budget + budget / 4);
+  }
+
+  private long unreadBytes(SimMember member, Set<Rpc> rpcs) {
+    return unread.entrySet().stream()
+        .filter(sent -> sent.getKey().member().equals(member) && rpcs.contains(sent.getKey().rpc()))
+        .mapToLong(Map.Entry::getValue)
+        .sum();
   }
 
   @Override
