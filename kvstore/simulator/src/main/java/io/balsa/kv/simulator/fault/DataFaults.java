@@ -47,7 +47,7 @@ final class DataFaults implements MemberListener {
   }
 
   private void damage(SimMember victim, Predicate<SimMember> damage) {
-    if (Collections.frequency(damaged, victim) == 2 || !tryImpair(victim)) {
+    if (Collections.frequency(damaged, victim) >= 2 || !tryImpair(victim)) {
       return;
     }
     NodeId id = cluster.id(victim).orElseThrow();

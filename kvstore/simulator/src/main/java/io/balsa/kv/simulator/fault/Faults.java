@@ -106,6 +106,9 @@ public final class Faults implements Workload, MemberListener {
       run.machines().network().setCalm(true);
       run.machines().all().forEach(disks::heal);
       run.cluster().members().forEach(processes::heal);
+    } else if (phase == Phase.HEALED) {
+      // Finding the damage stops a member, so it is a fault too.
+      run.machines().all().forEach(SimMember::hideDamagedBlock);
     }
   }
 }

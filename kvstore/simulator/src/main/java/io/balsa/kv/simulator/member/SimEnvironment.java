@@ -116,6 +116,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   public boolean readsDamage() {
     return hasBadBlock
         && World.currentProcess().equals(Optional.of(process))
-        && process.random().nextInt(READS_PER_BAD_BLOCK) == 0;
+        && process.random().nextInt(READS_PER_BAD_BLOCK) == 0
+        && member.disk().files().exists(BAD_BLOCK);
   }
 }

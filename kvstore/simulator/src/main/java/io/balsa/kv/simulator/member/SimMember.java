@@ -159,6 +159,11 @@ public final class SimMember {
     return hasState;
   }
 
+  /** Lets no further read find a block that {@link #damageStateBlock} has damaged. */
+  public void hideDamagedBlock() {
+    disk.files().deleteAll(SimEnvironment.BAD_BLOCK);
+  }
+
   /** Sets the free space that the member measures, of which 64 KiB are its reserve. Doesn't make writes fail. */
   public void setFreeBytes(long bytes) {
     freeBytes = bytes;
