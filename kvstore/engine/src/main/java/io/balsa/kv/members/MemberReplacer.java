@@ -45,13 +45,16 @@ public final class MemberReplacer {
     MemberId old = new MemberId(request.getOldId());
     MemberId replacement = new MemberId(request.getNewId());
     if (members.committed().wasRemoved(old) && members.member(replacement).isPresent()) {
-      return CompletableFuture.completedFuture(null);
+      // Only the process at the new member's URL may finish an interrupted repair.
+      return CompletableFuture.completedFuture(replacement)
+          .thenCompose(id -> check(request, id))
+          .thenAccept(url -> {});
     }
 
-    return CompletableFuture.completedFuture(request)
-        .thenCompose(this::check)
+    return CompletableFuture.completedFuture(old)
+        .thenCompose(id -> check(request, id))
         .thenCompose(passed -> context.router().pause(observationTime(context.electionTimeout())))
-        .thenCompose(paused -> check(request))
+        .thenCompose(paused -> check(request, old))
         .thenCompose(
             checked ->
                 changer.change(
@@ -64,14 +67,13 @@ public final class MemberReplacer {
   }
 
   /** Returns the URL at which the request was confirmed. */
-  private CompletableFuture<String> check(Replacement request) {
+  private CompletableFuture<String> check(Replacement request, MemberId member) {
     if (request.getClusterId() != context.clusterId()) {
       throw new IllegalArgumentException(
           "this member belongs to cluster " + Long.toHexString(context.clusterId()));
     }
-    MemberId old = new MemberId(request.getOldId());
-    String url = urlOf(old);
-    requireGone(old, url);
+    String url = urlOf(member);
+    requireGone(member, url);
     return network
         .confirm(URI.create(url), request, CONFIRMATION_TIMEOUT)
         .handle(

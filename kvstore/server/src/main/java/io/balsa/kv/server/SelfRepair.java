@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +53,7 @@ public final class SelfRepair {
    *                                         member as removed, it stops
    *   2. choose the id of the new member    and write it to the file "repair"; every restart continues this repair
    *   3. request the replacement            from the leader, which calls back at this member's peer URL (MemberReplacer);
-   *                                         repeating it is harmless
+   *                                         a restart repeats it, even if it is committed
    *   4. move the log aside and delete the other data
    *   5. write the new identity
    *   6. delete the file "repair"
@@ -173,12 +174,8 @@ public final class SelfRepair {
         throw new RemovedException(config.dataDir());
       }
       RepairRecord.PendingRepair repair = pending.orElseGet(() -> newRepair(self, damage));
-      if (contains(members, self.member())) {
-        repairRecord.begin(repair);
-        becomeReplacement(directory, repair, replace(self, repair, members, port));
-      } else {
-        becomeReplacement(directory, repair, members);
-      }
+      repairRecord.begin(repair);
+      becomeReplacement(directory, repair, replace(self, repair, members, port));
     } catch (IOException e) {
       throw new StartupException(
           "can't repair the damaged data in " + config.dataDir() + " (" + damage + "): " + e, e);
@@ -194,15 +191,24 @@ public final class SelfRepair {
     Replacement request = replacement(self, repair);
     Duration timeout =
         RESPONSE_TIMEOUT.plus(MemberReplacer.observationTime(config.raft().electionTimeout()));
-    try (Transport unused = port.confirm(request)) {
-      return query(
-          others(self, members.getMembersList()),
-          peer -> new PeerPortClient(port).replace(peer, request, timeout),
-          self,
-          failures ->
-              repairFailed(
-                  repair.damage(),
-                  "the leader hasn't confirmed the replacement (" + failures + ")"));
+    AtomicBoolean wasAsked = new AtomicBoolean();
+    try (Transport unused = port.confirm(request, () -> wasAsked.set(true))) {
+      MembersResponse replaced =
+          query(
+              others(self, members.getMembersList()),
+              peer -> new PeerPortClient(port).replace(peer, request, timeout),
+              self,
+              failures ->
+                  repairFailed(
+                      repair.damage(),
+                      "the leader hasn't confirmed the replacement (" + failures + ")"));
+      // A copy that was made during the repair sends the same request as its original.
+      if (!wasAsked.get()) {
+        throw repairFailed(
+            repair.damage(),
+            "another process has this member's peer URL, so this directory is a copy");
+      }
+      return replaced;
     } catch (InvalidConfigException e) {
       throw repairFailed(repair.damage(), String.valueOf(e.getMessage()));
     }

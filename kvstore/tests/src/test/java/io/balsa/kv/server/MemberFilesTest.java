@@ -7,6 +7,7 @@ import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RepairRecord;
 import io.balsa.kv.server.directory.RepairRecord.PendingRepair;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.disk.RandomCases;
 import io.balsa.raft.testkit.disk.RecoveryWorkload;
 import java.nio.file.Path;
@@ -71,7 +72,7 @@ final class MemberFilesTest {
     RecoveryWorkload.crashBeforeEachChange(ForcedMember::new, RandomCases.of("crash", 200));
   }
 
-  /** The content of the repair record: the pending repair, or else the number of completed repairs. */
+  /** The content of the repair record: the pending repair, and the number of repairs once it is complete. */
   private record RecordContent(Optional<PendingRepair> pending, long completedRepairs) {}
 
   /** Repairs a member twice. */
@@ -89,7 +90,7 @@ final class MemberFilesTest {
       for (int repair = 1; repair < 3; repair++) {
         PendingRepair pending =
             new PendingRepair(SELF.member(), new MemberId(repair), "damage ".repeat(80).strip());
-        step(new RecordContent(Optional.of(pending), 0), () -> record.begin(pending));
+        step(new RecordContent(Optional.of(pending), repair), () -> record.begin(pending));
         step(new RecordContent(Optional.empty(), repair), () -> record.complete(NOW));
       }
     }
@@ -97,10 +98,11 @@ final class MemberFilesTest {
     @Override
     protected RecordContent recover(Disk disk) {
       start(disk);
-      RepairRecord record = new RepairRecord(disk, DIRECTORY);
+      // A copy, because the repair must still be pending at the next recovery.
+      RepairRecord record = new RepairRecord(((MemoryDisk) disk).killProcess(), DIRECTORY);
       Optional<PendingRepair> pending = record.pendingRepair();
-      return new RecordContent(
-          pending, pending.isPresent() ? 0 : record.repairsWithin(Duration.ZERO, NOW));
+      record.complete(NOW);
+      return new RecordContent(pending, record.repairsWithin(Duration.ZERO, NOW));
     }
   }
 

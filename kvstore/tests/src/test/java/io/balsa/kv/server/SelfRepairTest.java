@@ -325,7 +325,7 @@ final class SelfRepairTest {
     corruptLog();
     RepairRecord repairRecord = repairRecord();
     for (int time = 0; time < 2; time++) {
-      repairRecord.begin(new PendingRepair(before, before, "earlier damage"));
+      repairRecord.begin(new PendingRepair(before, new MemberId(time + 1), "earlier damage"));
       repairRecord.complete(Instant.now());
     }
     assertThat(startupFailure()).hasMessageContaining("the disk is probably failing");
@@ -373,7 +373,7 @@ final class SelfRepairTest {
             .build();
     URI leader = URI.create(cluster.awaitLeader().peerUrl());
     PeerPort port = new TcpPeerPort(cluster.member(DAMAGED).config());
-    try (Transport unused = port.confirm(replacement)) {
+    try (Transport unused = port.confirm(replacement, () -> {})) {
       for (int time = 0; time < 2; time++) {
         MembersResponse members =
             new PeerPortClient(port).replace(leader, replacement, Duration.ofSeconds(20)).join();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * damaged   the damage that stopped the member; deleted by the repair
  * repair    the repair in progress
- * repairs   the times of the latest repairs
+ * repairs   the times and new ids of the latest repairs
  * </pre>
  */
 public final class RepairRecord {
@@ -101,9 +101,11 @@ public final class RepairRecord {
    * @throws StartupException if writing fails; the next start must then call this method again
    */
   public void complete(Instant now) {
-    if (read(REPAIR).isPresent()) {
+    Optional<String> suffix = pendingRepair().map(repair -> " " + repair.replacement().toNodeId());
+    if (suffix.isPresent()) {
       List<String> times = new ArrayList<>(times());
-      times.add(now.toString());
+      times.removeIf(line -> line.endsWith(suffix.get())); // An interrupted call has added it.
+      times.add(now + suffix.get());
       write(
           REPAIRS,
           String.join("\n", times.subList(Math.max(0, times.size() - TIMES_MAX), times.size())));
@@ -120,7 +122,9 @@ public final class RepairRecord {
   /** Counts the repairs in a period that ends {@code now}. */
   public long repairsWithin(Duration period, Instant now) {
     Instant from = now.minus(period);
-    return times().stream().filter(text -> !Instant.parse(text).isBefore(from)).count();
+    return times().stream()
+        .filter(line -> !Instant.parse(line.split(" ", 2)[0]).isBefore(from))
+        .count();
   }
 
   private List<String> times() {
@@ -130,7 +134,8 @@ public final class RepairRecord {
                 text.lines()
                     .filter(
                         line ->
-                            line.matches("\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z"))
+                            line.matches(
+                                "\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?Z( \\w+)?"))
                     .toList())
         .orElse(List.of());
   }

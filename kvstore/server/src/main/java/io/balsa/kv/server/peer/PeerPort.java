@@ -38,18 +38,21 @@ public interface PeerPort {
    * Listens in place of a damaged member until the result is closed, and confirms its request to the leader; see
    * {@link MemberReplacer}. Accepts no peers.
    *
+   * @param onAsked runs on an I/O thread before each confirmation
    * @throws io.balsa.raft.model.InvalidConfigException if the port can't be bound
    */
-  default Transport confirm(Replacement request) {
+  default Transport confirm(Replacement request, Runnable onAsked) {
     Bytes expected = Bytes.wrap(PeerPortClient.confirmation(request).toByteArray());
     UnknownPeerHandler handler =
         new UnknownPeerHandler() {
           @Override
           public CompletableFuture<Bytes> answer(Bytes query) {
-            return query.equals(expected)
-                ? CompletableFuture.completedFuture(Bytes.EMPTY)
-                : CompletableFuture.failedFuture(
-                    new IllegalStateException("this member is being repaired"));
+            if (!query.equals(expected)) {
+              return CompletableFuture.failedFuture(
+                  new IllegalStateException("this member is being repaired"));
+            }
+            onAsked.run();
+            return CompletableFuture.completedFuture(Bytes.EMPTY);
           }
         };
     Transport transport =

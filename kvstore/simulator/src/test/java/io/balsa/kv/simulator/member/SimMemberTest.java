@@ -48,10 +48,8 @@ final class SimMemberTest {
   @Test
   void memberWithDamagedStateReplacesItself() {
     startAll();
-    put(0);
     MemberId before = first.identity().orElseThrow().member();
-    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
-    first.damageState();
+    stopAndDamage();
     first.restart();
     assertThat(world.await(first::isReady, MINUTE)).isTrue();
     assertThat(first.identity().orElseThrow().member()).isNotEqualTo(before);
@@ -78,15 +76,34 @@ final class SimMemberTest {
   @Test
   void damagedCopyDoesNotTakeTheNewIdOfItsOriginal() {
     startAll();
-    put(0);
-    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
-    first.damageState();
+    stopAndDamage();
     SimMember copy = machines.create("copy");
     copy.copyDiskFrom(first);
     first.restart();
     copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
     assertThat(world.await(() -> first.isReady() && !copy.isUp(), MINUTE)).isTrue();
     assertThat(copy.identity()).isNotEqualTo(first.identity());
+  }
+
+  @Test
+  void copyMadeDuringARepairDoesNotTakeTheNewId() {
+    startAll();
+    stopAndDamage();
+    first.restart();
+    assertThat(
+            world.await(
+                () -> first.disk().files().exists(SimMember.DATA_DIR.resolve("repair")), MINUTE))
+        .isTrue();
+    SimMember copy = machines.create("copy");
+    copy.copyDiskFrom(first);
+    var old = copy.identity();
+    // The first start races with the repair, and the second one follows it.
+    for (int start = 0; start < 2; start++) {
+      copy.start(List.of("--name=a", "--initial-cluster-state=existing"));
+      boolean isRefused = world.await(() -> first.isReady() && !copy.isUp(), MINUTE);
+      assertThat(copy.identity()).isEqualTo(old);
+      assertThat(isRefused).isTrue();
+    }
   }
 
   @Test
@@ -137,6 +154,12 @@ final class SimMemberTest {
         List.of(SimMembers.initialCluster(members), "--auto-compaction-retention=10s");
     members.forEach(member -> member.start(flags));
     assertThat(world.await(() -> members.stream().allMatch(SimMember::isReady), MINUTE)).isTrue();
+  }
+
+  private void stopAndDamage() {
+    put(0);
+    assertThat(stop(first).reason()).isEqualTo(Exit.Reason.STOPPED);
+    first.damageState();
   }
 
   private Exit stop(SimMember member) {
