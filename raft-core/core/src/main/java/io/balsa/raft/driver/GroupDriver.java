@@ -20,11 +20,13 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -48,8 +50,9 @@ public final class GroupDriver<R> {
   /** The tasks that must still run before the group stops, the latest first. */
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
 
-  /** The state machine's failure, if it has stopped this group. */
-  private volatile @Nullable NodeStoppedException failure;
+  /** Why this group accepts no more requests. A failure of the state machine replaces any other reason. */
+  private final AtomicReference<@Nullable NodeStoppedException> stopReason =
+      new AtomicReference<>();
 
   GroupDriver(
       HostDriver driver,
@@ -338,8 +341,10 @@ public final class GroupDriver<R> {
     }
     runClosingTasks();
     driver.prepareStop(List.of(this));
+    NodeStoppedException reason = new NodeStoppedException(context.group() + " was closed");
+    stopReason.compareAndSet(null, reason); // No request may wait in the inbox behind the removal.
     awaitQuietly(driver.onLoop(loop -> loop.remove(eventHandler)));
-    stop(new NodeStoppedException(context.group() + " was closed"));
+    stop(reason);
     awaitQuietly(host().writer().barrier());
     awaitQuietly(context.applyQueue().call(() -> true));
     awaitQuietly(completions.barrier());
@@ -350,7 +355,7 @@ public final class GroupDriver<R> {
 
   /** Stops the group after its state machine has failed, and completes {@link #stopped}. Thread-safe. */
   void fail(NodeStoppedException reason) {
-    failure = reason;
+    stopReason.set(reason);
     eventHandler.stop(reason);
     var unused = driver.onLoop(loop -> loop.remove(eventHandler));
     stopped.completeExceptionally(reason);
@@ -358,8 +363,7 @@ public final class GroupDriver<R> {
 
   /** Stops the group without waiting for its tasks. Thread-safe; idempotent. */
   void stop(NodeStoppedException reason) {
-    NodeStoppedException failed = failure;
-    eventHandler.stop(failed != null ? failed : reason);
+    eventHandler.stop(Objects.requireNonNullElse(stopReason.get(), reason));
   }
 
   /** Returns the message that tells a node about its removal; empty if the node isn't known to be removed. */
@@ -376,8 +380,13 @@ public final class GroupDriver<R> {
         : Optional.empty();
   }
 
-  /** Passes a request to the event loop. Returns false if too many requests or outcomes are waiting. */
+  /** Passes a request to the event loop, or fails it if the group has stopped. Returns false if too many requests or outcomes are waiting. */
   private boolean offer(InboxItem request) {
+    NodeStoppedException reason = stopReason.get();
+    if (reason != null) {
+      request.onDiscard(reason);
+      return true;
+    }
     return !completions.isFull() && host().inbox().offer(request);
   }
 

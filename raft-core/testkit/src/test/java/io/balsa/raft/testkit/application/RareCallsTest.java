@@ -86,6 +86,15 @@ final class RareCallsTest {
   }
 
   @Test
+  void closedGroupFailsRequestsWithoutTheEventLoop() {
+    RaftNode<?> a = open(A, new RegisterMap(), A, B, C);
+
+    a.close();
+
+    assertThat(a.removeMember(B)).isCompletedExceptionally();
+  }
+
+  @Test
   void takeSnapshotCompletesAfterAnAbandonedTransfer() {
     RaftNode<?> a = open(A, new RegisterMap(), A);
     a.awaitLeader(MINUTE);
