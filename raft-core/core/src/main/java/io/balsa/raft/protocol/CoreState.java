@@ -15,6 +15,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.election.ElectionTimer;
 import io.balsa.raft.protocol.election.InitialContacts;
 import io.balsa.raft.protocol.election.LeaderStickiness;
+import io.balsa.raft.protocol.log.ApplyLag;
 import io.balsa.raft.protocol.log.LogPositions;
 import io.balsa.raft.protocol.log.LogSizes;
 import io.balsa.raft.protocol.log.LogTerms;
@@ -45,6 +46,7 @@ final class CoreState {
   final LogSizes sizes;
   final PendingWrites writes;
   final LogPositions positions;
+  final ApplyLag applyLag;
   final MembershipHistory memberships;
   final RemovalDetector removal;
   final ElectionTimer electionTimer;
@@ -108,6 +110,7 @@ final class CoreState {
     this.sizes = new LogSizes(restored.base().index(), restored.lastIndex());
     this.writes = new PendingWrites(restored.lastIndex());
     this.positions = new LogPositions(appliedIndex);
+    this.applyLag = new ApplyLag(config.heartbeatIntervalNanos());
     this.memberships = new MembershipHistory(restored.base().membership(), restored.memberships());
     this.removal = new RemovalDetector(self, memberships);
     this.electionTimer =

@@ -20,7 +20,6 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
-import io.balsa.raft.protocol.log.ApplyLag;
 import io.balsa.raft.protocol.proposal.ForwardedProposals.Range;
 import java.util.List;
 import java.util.Optional;
@@ -31,19 +30,14 @@ final class FollowerRules {
   /** The maximum size of the proposals in one message to the leader. */
   private static final long FORWARD_BYTES_MAX = 1 << 20;
 
-  /** A state machine lags if it needs this number of heartbeat intervals to apply a committed entry. */
-  private static final int LAG_HEARTBEATS = 3;
-
   private final CoreState state;
   private final RoleTransitions roles;
   private final Quiescence quiescence;
-  private final ApplyLag applyLag;
 
   FollowerRules(CoreState state, RoleTransitions roles, Quiescence quiescence) {
     this.state = state;
     this.roles = roles;
     this.quiescence = quiescence;
-    this.applyLag = new ApplyLag(LAG_HEARTBEATS * state.config.heartbeatIntervalNanos());
   }
 
   private FollowerState onLeaderContact(NodeId leader) {
@@ -132,7 +126,9 @@ final class FollowerRules {
     state.mustRetainLog = request.retainLog();
     quiescence.onHeartbeat(follower, request);
     boolean isLagging =
-        applyLag.update(state.positions, state.now) || state.isRestoring() || state.isDiskStalled();
+        state.applyLag.update(state.positions, state.now)
+            || state.isRestoring()
+            || state.isDiskStalled();
     state.outbox.send(
         from,
         new HeartbeatResponse(

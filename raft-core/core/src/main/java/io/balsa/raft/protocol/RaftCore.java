@@ -129,6 +129,8 @@ public final class RaftCore {
 
   /** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
+    // In every role, so that a former leader knows its lag when the first heartbeat arrives.
+    var unused = state.applyLag.update(state.positions, state.now);
     followerRules.rejectLostProposals();
     if (state.role instanceof LeaderState leader) {
       leaderRules.prepareReady(leader);
