@@ -430,8 +430,8 @@ public final class RaftNode<R> implements AutoCloseable {
 
   /**
    * Returns a future that completes when the node has stopped: normally after {@link #close}, or exceptionally after a
-   * fatal error; see {@link #onFailure}. After an error, close the node before you open it again. All callers share the
-   * future, so cancel or set a timeout only on a {@linkplain CompletableFuture#copy copy}.
+   * fatal error; see {@link #onFailure}. After an error, close the node before you open it again. Cancelling or
+   * completing the future has no effect, and setting a timeout returns a copy.
    */
   public CompletableFuture<Void> stopped() {
     return driver.stopped();

@@ -45,7 +45,7 @@ public final class GroupDriver<R> {
   private final PublishedStatus publishedStatus;
   private final Completions completions;
   private final AtomicBoolean isExpiryScheduled = new AtomicBoolean();
-  private final CompletableFuture<Void> stopped;
+  private final StopFuture stopped;
 
   /** The tasks that must still run before the group stops, the latest first. */
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
@@ -66,7 +66,7 @@ public final class GroupDriver<R> {
     this.eventHandler = eventHandler;
     this.publishedStatus = publishedStatus;
     this.completions = new Completions(context.host().applyThreads());
-    this.stopped = new NodeFuture<>(this);
+    this.stopped = new StopFuture(this);
   }
 
   /** Adds the group to the event loop, unless it was started or closed before. Blocks. */
@@ -267,7 +267,7 @@ public final class GroupDriver<R> {
   }
 
   /** Completes when the group has stopped: normally after {@link #close}, exceptionally after a fatal error. */
-  public CompletableFuture<Void> stopped() {
+  public StopFuture stopped() {
     return stopped;
   }
 
@@ -349,7 +349,7 @@ public final class GroupDriver<R> {
     awaitQuietly(context.applyQueue().call(() -> true));
     awaitQuietly(completions.barrier());
     awaitQuietly(executors().shutdown());
-    stopped.complete(null);
+    stopped.onClosed();
     driver.removeGroup(this);
   }
 
@@ -358,7 +358,7 @@ public final class GroupDriver<R> {
     stopReason.set(reason);
     eventHandler.stop(reason);
     var unused = driver.onLoop(loop -> loop.remove(eventHandler));
-    stopped.completeExceptionally(reason);
+    stopped.onFailed(reason);
   }
 
   /** Stops the group without waiting for its tasks. Thread-safe; idempotent. */

@@ -218,7 +218,7 @@ public final class HostDriver implements AutoCloseable {
     NodeStoppedException reason = new NodeStoppedException("the node was closed");
     if (stopReason.compareAndSet(null, reason)) {
       terminate(stop(reason));
-      groups.values().forEach(group -> group.stopped().complete(null));
+      groups.values().forEach(group -> group.stopped().onClosed());
     } else {
       context.runtime().join(terminated);
     }
@@ -353,7 +353,7 @@ public final class HostDriver implements AutoCloseable {
     log.error("{}: stopping the node after a fatal error: {}", context.self(), description, cause);
     stopLane.execute(
         () -> {
-          groups.values().forEach(group -> group.stopped().completeExceptionally(reason));
+          groups.values().forEach(group -> group.stopped().onFailed(reason));
           terminate(idle);
         });
   }

@@ -1,5 +1,7 @@
 package io.balsa.raft.driver;
 
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -294,8 +296,10 @@ final class ClusterTest {
         pending.add(alone.node.query(ReadMode.LINEARIZABLE, () -> "never"));
         pending.add(alone.node.readBarrier());
       }
-      alone.node.close();
-      alone.node.close();
+      alone.node.stopped().cancel(true);
+assertThatThrownBy(alone.node.stopped().orTimeout(0, TimeUnit.SECONDS)::join).hasCauseInstanceOf(TimeoutException.class);
+assertThat(alone.node.stopped()).as("observers can't end the node's future").isNotDone();
+alone.node.close(); alone.node.close();
       pending.add(alone.node.propose(Bytes.utf8("too late")));
       pending.add(alone.node.readBarrier());
       pending.add(alone.node.transferLeadership(TestCluster.IDS.get(0)));
