@@ -16,6 +16,9 @@ import java.util.function.LongConsumer;
  * its own frontend. The starting thread calls each method once; the returned functions must not block.
  */
 public interface Frontend {
+  /** Creates the frontend's files in the locked data directory, before the member opens its log or joins an election. */
+  default void createFiles() {}
+
   /** Returns further features that belong to the port, such as gRPC's health service. */
   List<Feature> features();
 

@@ -57,8 +57,8 @@ final class TcpFrontend implements Frontend {
   private final ServerConfig config;
   private final ResourceStack resources;
 
-  /** Empty also for a self-signed certificate, which needs the data directory. */
-  private final Optional<TlsContexts> certificates;
+  /** With a self-signed certificate, empty until {@link #createFiles}. */
+  private Optional<TlsContexts> tls;
 
   private final ClientSockets clients;
   private final ClientSockets http;
@@ -79,7 +79,7 @@ final class TcpFrontend implements Frontend {
     this.resources = resources;
     this.onServing = onServing;
     this.slowApplies = new SlowApplyLog(config.slowLimits());
-    this.certificates =
+    this.tls =
         config.clientTls().isSelfSigned() ? Optional.empty() : MemberTls.clientPort(config);
     this.clients = bind(config.urls().listenClient(), "clients");
     this.http = bind(config.urls().listenHttp(), "HTTP requests");
@@ -87,7 +87,12 @@ final class TcpFrontend implements Frontend {
   }
 
   @Override
-  public List<Feature> features() {
+  public void createFiles() {
+tls = tls.or(() -> MemberTls.clientPort(config));
+}
+
+@Override
+public List<Feature> features() {
     return List.of(new HealthService(), new ReflectionService());
   }
 
@@ -129,7 +134,6 @@ final class TcpFrontend implements Frontend {
   public Runnable serve(Engine engine) {
     MemberContext context = engine.context();
     MemberMetrics measured = Objects.requireNonNull(metrics);
-    Optional<TlsContexts> tls = certificates.or(() -> MemberTls.clientPort(config));
     List<ReservedPort> clientSockets = clients.secured(tls);
     List<ReservedPort> httpSockets = http.secured(tls);
     Dispatcher dispatcher = dispatcher(engine, measured);

@@ -57,24 +57,9 @@ public final class DataDirectory implements AutoCloseable {
    * Opens or creates the directory. Validates the directory before creating the lock file, so that a rejected directory
    * stays unchanged. Validates the identity file again while holding the lock.
    *
-   * @throws StartupException if the directory is unusable, in use, or belongs to another member
-   */
-  public static DataDirectory open(Path dir, MemberIdentity self) {
-    return open(dir, self, Optional.empty());
-  }
-
-  /**
-   * Like {@link #open(Path, MemberIdentity)}.
-   *
    * @param walDir the directory of the Raft log; empty for {@code log} in the data directory
-   * @throws StartupException also if this directory doesn't contain the member's log
+   * @throws StartupException if the directory is unusable, in use, or belongs to another member, or if the log is missing
    */
-  public static DataDirectory open(Path dir, MemberIdentity self, Optional<Path> walDir) {
-    requireAccess(dir);
-    return open(Disk.ofSystem(), dir, self, walDir);
-  }
-
-  /** Like {@link #open(Path, MemberIdentity, Optional)}, on any disk, and without {@link #requireAccess}. */
   public static DataDirectory open(
       Disk disk, Path dir, MemberIdentity self, Optional<Path> walDir) {
     LogLocation logLocation = LogLocation.of(disk, dir, walDir);

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.directory;
 
+import io.balsa.raft.file.disk.Disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,40 +29,40 @@ final class DataDirectoryTest {
   @Test
   void newDirectoryGetsIdentity() throws IOException {
     Path dir = parent.resolve("deep/er");
-    DataDirectory.open(dir, SELF).close();
+    open(dir, SELF).close();
     assertThat(MemberIdentity.decode(Files.readAllBytes(dir.resolve("identity")))).isEqualTo(SELF);
-    DataDirectory.open(dir, SELF).close();
+    open(dir, SELF).close();
     assertThat(namesIn(dir)).containsExactlyInAnyOrder("identity", "lock");
   }
 
   @Test
   void newDirectoryIsPrivate() throws IOException {
     Path dir = parent.resolve("new");
-    DataDirectory.open(dir, SELF).close();
+    open(dir, SELF).close();
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(dir)))
         .isEqualTo("rwx------");
   }
 
   @Test
   void memberMayChangeItsName() {
-    DataDirectory.open(parent, SELF).close();
-    DataDirectory.open(parent, identity(0xc1L, 0xaL, "renamed")).close();
+    open(parent, SELF).close();
+    open(parent, identity(0xc1L, 0xaL, "renamed")).close();
   }
 
   @Test
   void directoryInUseIsRejectedUntilClosed() {
-    DataDirectory first = DataDirectory.open(parent, SELF);
+    DataDirectory first = open(parent, SELF);
     refused(SELF, "in use by another process");
     first.close();
-    DataDirectory.open(parent, SELF).close();
+    open(parent, SELF).close();
   }
 
   @Test
   void directoryOfOtherMemberOrClusterIsRejected() {
-    DataDirectory.open(parent, SELF).close();
+    open(parent, SELF).close();
     refused(identity(0xc1L, 0xbL, "n1"), "belongs to another member: a (n1)");
     refused(identity(0xc2L, 0xaL, "n1"), "belongs to another cluster: c1");
-    DataDirectory.open(parent, SELF).close();
+    open(parent, SELF).close();
   }
 
   @Test
@@ -74,10 +75,10 @@ final class DataDirectoryTest {
   @Test
   void fileIsRejected() throws IOException {
     Path file = Files.writeString(parent.resolve("file"), "");
-    assertThatThrownBy(() -> DataDirectory.open(file, SELF))
+    assertThatThrownBy(() -> DataDirectory.requireAccess(file))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("is not a directory");
-    assertThatThrownBy(() -> DataDirectory.open(file.resolve("below"), SELF))
+    assertThatThrownBy(() -> open(file.resolve("below"), SELF))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("can't use the data directory");
   }
@@ -86,13 +87,13 @@ final class DataDirectoryTest {
   void filesOfInterruptedFirstStartAreAccepted() throws IOException {
     Files.writeString(parent.resolve("lock"), "");
     Files.writeString(parent.resolve("identity.tmp"), "half");
-    DataDirectory.open(parent, SELF).close();
+    open(parent, SELF).close();
     assertThat(namesIn(parent)).containsExactlyInAnyOrder("identity", "lock");
   }
 
   @Test
   void directoryOfRemovedMemberIsRejected() {
-    DataDirectory directory = DataDirectory.open(parent, SELF);
+    DataDirectory directory = open(parent, SELF);
     assertThat(DataDirectory.findIdentity(parent)).contains(SELF);
     directory.markRemoved();
     directory.close();
@@ -103,7 +104,7 @@ final class DataDirectoryTest {
 
   @Test
   void damagedIdentityIsRejected() throws IOException {
-    DataDirectory.open(parent, SELF).close();
+    open(parent, SELF).close();
     Path file = parent.resolve("identity");
     String text = Files.readString(file);
     Files.writeString(file, text.replace("name=n1", "name=n2"));
@@ -118,7 +119,7 @@ final class DataDirectoryTest {
   void walDirMustContainTheLogOfThisMember() throws IOException {
     Path dir = parent.resolve("member");
     Path disk = parent.resolve("disk");
-    try (DataDirectory directory = DataDirectory.open(dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       createLog(directory.log());
       directory.recordLogLocation();
     }
@@ -128,7 +129,7 @@ final class DataDirectoryTest {
     createLog(other);
     assertWalDirRefused(dir, other, "contains the Raft log of another member");
     assertWalDirRefused(dir, parent.resolve("empty"), "was last in " + disk);
-    DataDirectory.open(dir, SELF, Optional.of(unmounted)).close();
+    DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(unmounted)).close();
     assertThat(DataDirectory.findLog(dir)).isEqualTo(disk);
   }
 
@@ -137,14 +138,14 @@ final class DataDirectoryTest {
   void logWithDamagedIdIsNotTakenForThatOfAnotherMember() throws IOException {
     Path dir = parent.resolve("member");
     Path disk = parent.resolve("disk");
-    try (DataDirectory directory = DataDirectory.open(dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       createLog(directory.log());
       directory.recordLogLocation();
     }
     Path store = disk.resolve("store");
     Files.writeString(
         store, Files.readString(store).replaceFirst("id \\w+", "id " + "0".repeat(16)));
-    try (DataDirectory directory = DataDirectory.open(dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       assertThatThrownBy(() -> createLog(directory.log()))
           .isInstanceOf(DataCorruptionException.class);
     }
@@ -159,23 +160,27 @@ final class DataDirectoryTest {
     assertWalDirRefused(dir, disk, "isn't empty: it contains 'precious.txt'");
     assertThat(dir).doesNotExist();
     Files.delete(file);
-    DataDirectory.open(dir, SELF, Optional.of(disk)).close();
+    DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk)).close();
   }
 
   @Test
   void newMemberAcceptsWalDirAndFilesOfBitnamiInDataDirectory() throws IOException {
     Path disk = Files.createDirectories(parent.resolve("disk/wal"));
     Files.writeString(parent.resolve("new_member_envs"), "ETCD_NAME=n1");
-    DataDirectory.open(parent, SELF, Optional.of(disk)).close();
+    DataDirectory.open(Disk.ofSystem(), parent, SELF, Optional.of(disk)).close();
     assertThat(namesIn(parent)).contains("identity", "new_member_envs");
   }
 
-  private static void createLog(Path dir) {
+  private static DataDirectory open(Path dir, MemberIdentity self) {
+return DataDirectory.open(Disk.ofSystem(), dir, self, Optional.empty());
+}
+
+private static void createLog(Path dir) {
     FileLogStore.at(dir, 1 << 20).close();
   }
 
   private static void assertWalDirRefused(Path dir, Path walDir, String message) {
-    assertThatThrownBy(() -> DataDirectory.open(dir, SELF, Optional.of(walDir)))
+    assertThatThrownBy(() -> DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(walDir)))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(message);
   }
@@ -189,7 +194,7 @@ final class DataDirectoryTest {
   }
 
   private void refused(MemberIdentity self, String message) {
-    assertThatThrownBy(() -> DataDirectory.open(parent, self))
+    assertThatThrownBy(() -> open(parent, self))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining(message)
         .message()
