@@ -34,6 +34,11 @@ final class LeadershipConfirmation {
    * {@link KvError#NOT_LEADER} or {@link KvError#LEADER_CHANGED}.
    */
   CompletableFuture<Long> confirm() {
+    if (!replica.status().isLeader()) {
+      // A follower's rounds end at once, so one thread would recurse for as long as others add
+      // requests.
+      return CompletableFuture.failedFuture(KvError.NOT_LEADER.exception());
+    }
     CompletableFuture<Long> confirmation;
     synchronized (this) {
       if (nextRound == null) {

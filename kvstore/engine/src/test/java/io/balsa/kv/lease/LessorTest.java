@@ -23,6 +23,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -285,6 +286,31 @@ class LessorTest {
     assertThat(second).isSameAs(third).isNotSameAs(first);
     replica.holdBarriers(false);
     assertThat(first.join()).isEqualTo(second.join()).isEqualTo(log.term);
+  }
+
+  @Test
+  void followerKeepsAnsweringIfRequestsNeverPause() {
+    lead();
+    LeadershipConfirmation leadership = new LeadershipConfirmation(replica);
+    replica.holdBarriers(true);
+    List<CompletableFuture<Long>> requests = new ArrayList<>();
+    requestWhileAnswering(leadership, requests);
+    stepDown();
+    replica.holdBarriers(false);
+
+    assertThat(leadership.confirm()).isCompletedExceptionally();
+    assertThat(requests.size()).as("requests that one thread has answered").isEqualTo(2);
+  }
+
+  /** Like other threads, makes a further request whenever a waiting one is being answered. */
+  private static void requestWhileAnswering(
+      LeadershipConfirmation leadership, List<CompletableFuture<Long>> requests) {
+    CompletableFuture<Long> request = leadership.confirm();
+    requests.add(request);
+    if (!request.isDone()) {
+      var unused =
+          request.whenComplete((term, failure) -> requestWhileAnswering(leadership, requests));
+    }
   }
 
   @Test
