@@ -5,14 +5,18 @@ import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The calls of clients to one process. Each gets exactly one outcome, which is unknown if the process ends first. */
 final class NodeRequests {
@@ -112,7 +116,23 @@ final class NodeRequests {
     }
     long id = calls++;
     open.put(id, call);
-    var unused = start.apply(id).whenComplete((result, failure) -> complete(id, call.onFailure()));
+    var unused =
+        start
+            .apply(id)
+            .whenComplete((result, failure) -> complete(id, () -> onFailure(call, failure)));
+  }
+
+  private void onFailure(Call call, @Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean isDocumented =
+        cause instanceof NodeStoppedException
+            || (call.kind() == Kind.READ && cause instanceof ReadFailedException);
+    if (!isDocumented) {
+      throw new PropertyViolation(
+          "DocumentedFailure",
+          "a " + call.kind() + " at " + node.id() + " has failed with " + cause);
+    }
+    call.onFailure().run();
   }
 
   private void complete(long id, Runnable outcome) {

@@ -18,7 +18,7 @@ final class SimClient<S extends StateMachine<?>> {
   private boolean stopped;
   private boolean busy;
 
-  /** The number of the current operation. A response to an earlier operation, which has timed out, is ignored. */
+  /** The number of the current operation. The result of an earlier one, which has timed out, is only checked. */
   private long current;
 
   SimClient(Simulation<S> simulation, SimWorkload<S> subject, SplittableRandom random) {
@@ -117,8 +117,13 @@ final class SimClient<S extends StateMachine<?>> {
             command,
             outcome -> {
               if (operation == current) {
-                finishWrite(number, command, floorBefore, outcome);
+                finishWrite(number, outcome);
                 scheduleNext();
+              }
+              if (outcome instanceof Outcome.Committed<Object> committed) {
+                history.committed(number, floorBefore, committed);
+              } else if (outcome instanceof Outcome.Rejected<Object>) {
+                history.rejected(number, command);
               }
             });
   }
@@ -129,15 +134,13 @@ final class SimClient<S extends StateMachine<?>> {
     return isRefusable ? subject.refusable(command) : command;
   }
 
-  private void finishWrite(long number, Bytes command, long floorBefore, Outcome<Object> outcome) {
+  private void finishWrite(long number, Outcome<Object> outcome) {
     if (outcome instanceof Outcome.Committed<Object> committed) {
       simulation.reached(Coverage.WRITE_COMMITTED);
       simulation.listener().ifPresent(listener -> report(listener, number, committed.result()));
-      simulation.history().committed(number, floorBefore, committed);
     } else if (outcome instanceof Outcome.Rejected<Object>) {
       simulation.reached(Coverage.WRITE_REJECTED);
       simulation.listener().ifPresent(listener -> listener.rejected(number));
-      simulation.history().rejected(number, command);
     } else {
       unanswered(number, Coverage.WRITE_UNKNOWN);
     }
@@ -168,15 +171,15 @@ final class SimClient<S extends StateMachine<?>> {
             new NodeRequests.Reader() {
               @Override
               public void onServed(long appliedIndex) {
+                Object value = subject.observe(node.stateMachine(), number);
                 if (operation == current) {
-                  Object value = subject.observe(node.stateMachine(), number);
                   simulation.reached(Coverage.READ_SERVED);
                   simulation
                       .listener()
                       .ifPresent(listener -> listener.readCompleted(number, value));
-                  simulation.history().read(number, floorBefore, appliedIndex, value);
                   scheduleNext();
                 }
+                simulation.history().read(number, floorBefore, appliedIndex, value);
               }
 
               @Override
