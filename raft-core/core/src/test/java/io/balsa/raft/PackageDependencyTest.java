@@ -213,9 +213,12 @@ final class PackageDependencyTest {
   void driverTakesTimeRandomnessAndWaitsFromItsRuntime() {
     String methods =
         "nanoTime|currentTimeMillis|now|maxMemory|random|shuffle|sleep|wait|park.*"
-            + "|orTimeout|completeOnTimeout|delayedExecutor"; noClasses() .that() .resideInAnyPackage(ROOT, ROOT + ".driver..")
-.and().doNotHaveSimpleName("StopFuture") // It only passes on the application's timeouts.
-
+            + "|orTimeout|completeOnTimeout|delayedExecutor";
+    noClasses()
+        .that()
+        .resideInAnyPackage(ROOT, ROOT + ".driver..")
+        .and()
+        .doNotHaveSimpleName("StopFuture") // It only passes on the application's timeouts.
         .should()
         .accessTargetWhere(
             DescribedPredicate.describe(

@@ -134,7 +134,7 @@ public final class LocalMember {
         DataDirectory.open(
             environment.disk(), config.dataDir(), identity, config.storage().walDir());
     resources.add("the data directory", directory::close);
- frontend.createFiles();
+    frontend.createFiles();
     this.runtime = environment.runtime(resources);
     ForceNewCluster.apply(config, directory, environment, runtime);
     releasePeerPort.run(); // The transport binds the same port again.

@@ -79,8 +79,7 @@ final class TcpFrontend implements Frontend {
     this.resources = resources;
     this.onServing = onServing;
     this.slowApplies = new SlowApplyLog(config.slowLimits());
-    this.tls =
-        config.clientTls().isSelfSigned() ? Optional.empty() : MemberTls.clientPort(config);
+    this.tls = config.clientTls().isSelfSigned() ? Optional.empty() : MemberTls.clientPort(config);
     this.clients = bind(config.urls().listenClient(), "clients");
     this.http = bind(config.urls().listenHttp(), "HTTP requests");
     this.monitoring = bind(config.urls().listenMetrics(), "metrics");
@@ -88,11 +87,11 @@ final class TcpFrontend implements Frontend {
 
   @Override
   public void createFiles() {
-tls = tls.or(() -> MemberTls.clientPort(config));
-}
+    tls = tls.or(() -> MemberTls.clientPort(config));
+  }
 
-@Override
-public List<Feature> features() {
+  @Override
+  public List<Feature> features() {
     return List.of(new HealthService(), new ReflectionService());
   }
 

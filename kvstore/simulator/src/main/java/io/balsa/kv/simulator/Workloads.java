@@ -17,6 +17,7 @@ import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.operator.ForcedCluster;
 import io.balsa.kv.simulator.operator.Operator;
 import io.balsa.kv.simulator.oracle.CopiesOracle;
+import io.balsa.kv.simulator.oracle.ExceptionOracle;
 import io.balsa.kv.simulator.oracle.ExitOracle;
 import io.balsa.kv.simulator.oracle.LivenessOracle;
 import io.balsa.kv.simulator.oracle.MemberListOracle;
@@ -41,6 +42,7 @@ final class Workloads {
       List.of(
           // Oracles for all runs.
           always("exits", ExitOracle::new),
+          always("exceptions", ExceptionOracle::new),
           always("member-lists", MemberListOracle::new),
           always("copies", CopiesOracle::new),
           always("states", StateOracle::new),

@@ -1,7 +1,5 @@
 package io.balsa.raft.driver;
 
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +20,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -297,9 +297,11 @@ final class ClusterTest {
         pending.add(alone.node.readBarrier());
       }
       alone.node.stopped().cancel(true);
-assertThatThrownBy(alone.node.stopped().orTimeout(0, TimeUnit.SECONDS)::join).hasCauseInstanceOf(TimeoutException.class);
-assertThat(alone.node.stopped()).as("observers can't end the node's future").isNotDone();
-alone.node.close(); alone.node.close();
+      assertThatThrownBy(alone.node.stopped().orTimeout(0, TimeUnit.SECONDS)::join)
+          .hasCauseInstanceOf(TimeoutException.class);
+      assertThat(alone.node.stopped()).as("observers can't end the node's future").isNotDone();
+      alone.node.close();
+      alone.node.close();
       pending.add(alone.node.propose(Bytes.utf8("too late")));
       pending.add(alone.node.readBarrier());
       pending.add(alone.node.transferLeadership(TestCluster.IDS.get(0)));

@@ -1,6 +1,5 @@
 package io.balsa.kv.server.directory;
 
-import io.balsa.raft.file.disk.Disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +7,7 @@ import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,7 +119,8 @@ final class DataDirectoryTest {
   void walDirMustContainTheLogOfThisMember() throws IOException {
     Path dir = parent.resolve("member");
     Path disk = parent.resolve("disk");
-    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory =
+        DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       createLog(directory.log());
       directory.recordLogLocation();
     }
@@ -138,14 +139,16 @@ final class DataDirectoryTest {
   void logWithDamagedIdIsNotTakenForThatOfAnotherMember() throws IOException {
     Path dir = parent.resolve("member");
     Path disk = parent.resolve("disk");
-    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory =
+        DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       createLog(directory.log());
       directory.recordLogLocation();
     }
     Path store = disk.resolve("store");
     Files.writeString(
         store, Files.readString(store).replaceFirst("id \\w+", "id " + "0".repeat(16)));
-    try (DataDirectory directory = DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
+    try (DataDirectory directory =
+        DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(disk))) {
       assertThatThrownBy(() -> createLog(directory.log()))
           .isInstanceOf(DataCorruptionException.class);
     }
@@ -172,10 +175,10 @@ final class DataDirectoryTest {
   }
 
   private static DataDirectory open(Path dir, MemberIdentity self) {
-return DataDirectory.open(Disk.ofSystem(), dir, self, Optional.empty());
-}
+    return DataDirectory.open(Disk.ofSystem(), dir, self, Optional.empty());
+  }
 
-private static void createLog(Path dir) {
+  private static void createLog(Path dir) {
     FileLogStore.at(dir, 1 << 20).close();
   }
 

@@ -13,6 +13,7 @@ import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -29,6 +30,8 @@ public final class Clients implements MemberListener {
   private final List<CallOracle> oracles = new ArrayList<>();
   private final Set<SimTransport> transports = new LinkedHashSet<>();
   private final Map<Rpc, Message> responseTypes = new EnumMap<>(Rpc.class);
+  private final List<SimCall> overdue = new ArrayList<>();
+  private boolean arePatient;
 
   /** @param endpoints returns the members that clients know, running or not; at least one */
   public Clients(World world, Supplier<List<SimMember>> endpoints) {
@@ -51,6 +54,24 @@ public final class Clients implements MemberListener {
   /** Begins no further faults of connections. Those in progress end within two seconds. */
   public void heal() {
     faults.heal();
+  }
+
+  /** Lets unary calls outlast their deadlines, which would hide a call that hangs. Calls that wait for a lock still expire. */
+  public void setPatient(boolean patient) {
+    arePatient = patient;
+  }
+
+  /** Returns a call that is open after its deadline. */
+  public Optional<SimCall> overdue() {
+    return overdue.stream().filter(SimCall::isOpen).findFirst();
+  }
+
+  void onDeadline(SimCall call) {
+    if (arePatient && call.isOpen() && call.rpc() != Rpc.LOCK && call.rpc() != Rpc.CAMPAIGN) {
+      overdue.add(call);
+    } else {
+      call.expire();
+    }
   }
 
   @Override

@@ -100,8 +100,7 @@ public final class SimClient {
   /** Makes a unary call. The future never fails, and cancelling it cancels the call. */
   public <R> CompletableFuture<Reply<R>> call(Rpc rpc, Message request, Duration timeout) {
     CompletableFuture<Reply<R>> reply = new CompletableFuture<>();
-    UnaryCall<R> call =
-        new UnaryCall<>(clients.world(), this, rpc, request, timeout, reply::complete);
+    UnaryCall<R> call = new UnaryCall<>(clients, this, rpc, request, timeout, reply::complete);
     call.attempt();
     var unused = reply.whenComplete((done, cancellation) -> call.cancel());
     return reply;
@@ -109,7 +108,7 @@ public final class SimClient {
 
   /** Makes a unary call. An exception of the callback fails the run, whereas a future would hide it. */
   public <R> void call(Rpc rpc, Message request, Duration timeout, Consumer<Reply<R>> done) {
-    new UnaryCall<>(clients.world(), this, rpc, request, timeout, done).attempt();
+    new UnaryCall<>(clients, this, rpc, request, timeout, done).attempt();
   }
 
   /** Starts a call of any kind, without a deadline or retries. If the member is unavailable, the next call uses another. */

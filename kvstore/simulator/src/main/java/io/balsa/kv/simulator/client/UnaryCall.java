@@ -16,6 +16,7 @@ final class UnaryCall<R> implements Receiver<R> {
   private static final long BACKOFF_NANOS_MAX = 200_000_000;
   private static final int LOGINS_MAX = 2;
 
+  private final Clients clients;
   private final World world;
   private final SimClient client;
   private final Rpc rpc;
@@ -30,13 +31,14 @@ final class UnaryCall<R> implements Receiver<R> {
   private boolean isCancelled;
 
   UnaryCall(
-      World world,
+      Clients clients,
       SimClient client,
       Rpc rpc,
       Message request,
       Duration timeout,
       Consumer<Reply<R>> done) {
-    this.world = world;
+    this.clients = clients;
+    this.world = clients.world();
     this.client = client;
     this.rpc = rpc;
     this.request = request;
@@ -50,7 +52,7 @@ final class UnaryCall<R> implements Receiver<R> {
       attempt = next;
       next.send(request);
       next.halfClose();
-      world.after(Math.max(0, deadlineNanos - world.now()), next::expire);
+      world.after(Math.max(0, deadlineNanos - world.now()), () -> clients.onDeadline(next));
     }
   }
 

@@ -5,7 +5,6 @@ import static io.balsa.raft.testkit.world.World.MILLI;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -66,6 +65,12 @@ public final class LivenessOracle implements Workload, MemberListener {
   @Override
   public void onPhase(Phase phase) {
     committedAtPhase = cluster.ledger().commitIndex();
+    cluster.clients().setPatient(phase == Phase.HEALED || phase == Phase.SETTLING);
+  }
+
+  @Override
+  public Optional<String> unsettled() {
+    return cluster.clients().overdue().map(call -> call + " doesn't end");
   }
 
   @Override
@@ -117,15 +122,10 @@ public final class LivenessOracle implements Workload, MemberListener {
       client.call(next.getKey(), next.getValue(), Duration.ofHours(1), this::onReply);
     }
 
-    /** A refusal by a quota or a standby is a service too. */
+    /** A refusal by a standby is a service too. */
     private void onReply(Reply<Message> reply) {
       last = reply.status();
-      boolean isServed =
-          reply.isOk()
-              || !(reply.isOutcomeUnknown()
-                  || reply.is(KvError.NOT_PROPOSED)
-                  || reply.is(KvError.TOO_MANY_REQUESTS)
-                  || last.code() == Code.UNAVAILABLE);
+      boolean isServed = reply.isOk() || reply.is(KvError.STANDBY);
       servedInARow = isServed ? servedInARow + 1 : 0;
       boolean isUrgent = isServed && phase != Phase.FAULTS && !hasPassed();
       run.after(isUrgent ? MILLI : run.electionNanos(), this::call);

@@ -11,6 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
+import org.slf4j.helpers.MessageFormatter;
 
 /**
  * Keeps what the events of a world log out of Logback's output, where thousands of injected faults would look like real
@@ -44,6 +45,12 @@ final class ProcessLogs extends TurboFilter {
       return FilterReply.NEUTRAL;
     }
     SimPool pool = world.scheduler.current;
+    if (level.isGreaterOrEqual(Level.WARN) && pool != null && pool.process.isAlive()) {
+      Throwable failure = cause != null ? cause : MessageFormatter.getThrowableCandidate(arguments);
+      if (failure != null) {
+        world.check(() -> world.loggedFailureCheck.accept(failure));
+      }
+    }
     if (pool != null
         && pool.process.isAlive()
         && world.trace().isEchoed()

@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -36,6 +37,7 @@ public final class World implements AutoCloseable {
 
   final EventQueue queue = new EventQueue();
   final Scheduler scheduler;
+  Consumer<Throwable> loggedFailureCheck = failure -> {};
 
   private final long seed;
   private final Runnable restoreLogs;
@@ -163,6 +165,11 @@ public final class World implements AutoCloseable {
   /** Sets a check to run after each event. */
   public void afterEachEvent(Runnable check) {
     scheduler.afterEachEvent = check;
+  }
+
+  /** Sets a check for the exceptions that running processes catch and log as warnings or errors. Needs Logback. */
+  public void onLoggedFailure(Consumer<Throwable> check) {
+    loggedFailureCheck = check;
   }
 
   public EventTrace trace() {
