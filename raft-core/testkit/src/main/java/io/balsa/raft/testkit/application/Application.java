@@ -138,7 +138,7 @@ public final class Application {
       settle();
       stage.enter(Stage.Phase.ENDED);
       stage.world.sleep(stage.config.quiesceAfterNanos() + stage.elections(1));
-      groups.forEach(Group::awaitFailover);
+      groups.forEach(Group::closeSomeReplicas);
       replicas().forEach(Replica::close);
       groups.clear();
       settle();

@@ -167,8 +167,25 @@ final class Group {
     }
   }
 
-  /** Closes the leader for good, and waits until the other replicas have replaced it. */
-  void awaitFailover() {
+  /** Closes the leader or its followers for good. The others must notice, even if the group is quiescent. */
+  void closeSomeReplicas() {
+    if (replicas.size() > 1 && stage.oneIn(2)) {
+      leader().ifPresent(this::awaitStepDown);
+    } else {
+      awaitFailover();
+    }
+  }
+
+  private void awaitStepDown(Replica<?> leader) {
+    replicas.stream().filter(replica -> replica != leader).forEach(Replica::close);
+    stage.check(
+        stage.world.await(() -> leader().isEmpty(), stage.elections(LEADERLESS_ELECTIONS)),
+        "CheckQuorum",
+        "%s still leads, although its followers were closed",
+        leader);
+  }
+
+  private void awaitFailover() {
     leader().ifPresent(Replica::close);
     stage.check(
         !hasMajority()

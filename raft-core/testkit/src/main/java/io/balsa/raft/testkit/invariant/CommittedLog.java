@@ -5,11 +5,16 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.ProtocolPrinter;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 
 /**
  * The entries that the cluster has committed so far, from index 1 on. Each entry is copied from the first node whose
@@ -30,8 +35,8 @@ public final class CommittedLog implements Property {
    */
   private final List<Long> commitTerms = new ArrayList<>();
 
-  /** The newest committed membership, or empty before the first commit. */
-  private Optional<MembershipEntry> membership = Optional.empty();
+  /** The initial membership and all committed ones, by index. Empty before the first commit. */
+  private final NavigableMap<Long, MembershipEntry> memberships = new TreeMap<>();
 
   /** The membership whose voters determine whether the last committed entry is stored on a majority. */
   private Membership electorate = Membership.NONE;
@@ -42,8 +47,14 @@ public final class CommittedLog implements Property {
     if (commitIndex <= lastIndex()) {
       return;
     }
-    membership = Optional.of(node.cache().membershipAt(commitIndex));
-    electorate = electorate(membership.get().membership(), node.status().membership().membership());
+
+    electorate =
+        electorate(
+            node.cache().membershipAt(commitIndex).membership(),
+            node.status().membership().membership());
+    if (entries.isEmpty()) {
+      memberships.put(0L, node.cache().membershipAt(0));
+    }
     for (long index = lastIndex() + 1; index <= commitIndex; index++) {
       Entry entry = node.cache().entry(index).orElse(null);
       if (entry == null) {
@@ -51,6 +62,9 @@ public final class CommittedLog implements Property {
             name(), node.id() + " commits " + index + ", but doesn't have that entry");
       }
       entries.add(entry);
+      if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+        memberships.put(index, node.cache().membershipAt(index));
+      }
       commitTerms.add(node.status().term());
     }
   }
@@ -67,7 +81,27 @@ public final class CommittedLog implements Property {
 
   /** Returns the newest committed membership, or empty before the first commit. */
   public Optional<MembershipEntry> membership() {
-    return membership;
+    return Optional.ofNullable(memberships.lastEntry()).map(Map.Entry::getValue);
+  }
+
+  /** Returns the memberships that are in force at any index of a committed range. Both bounds are inclusive. */
+  Collection<MembershipEntry> memberships(long fromIndex, long throughIndex) {
+    return memberships.subMap(memberships.floorKey(fromIndex), true, throughIndex, true).values();
+  }
+
+  /** Checks that a snapshot names a committed entry, and the membership that is in force at this entry. */
+  public void checkSnapshot(NodeView node, SnapshotMeta meta) {
+    if (meta.index() > 0
+        && !(holds(meta.last())
+            && memberships
+                .floorEntry(meta.index())
+                .getValue()
+                .id()
+                .equals(meta.membership().id()))) {
+      throw new PropertyViolation(
+          "SnapshotMatchesLog",
+          node.id() + " has a snapshot that contradicts the committed log: " + meta);
+    }
   }
 
   public long lastIndex() {

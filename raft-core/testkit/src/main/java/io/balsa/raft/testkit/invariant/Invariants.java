@@ -38,6 +38,8 @@ public final class Invariants implements Property {
   private final VoteOnce voteOnce = new VoteOnce();
   private final NothingSentBeforeDurable nothingSentBeforeDurable = new NothingSentBeforeDurable();
   private final WitnessRules witnessRules;
+  private final BlankVoterNotAdmitted blankVoterNotAdmitted = new BlankVoterNotAdmitted(committed);
+  private final ConsistentResponses consistentResponses = new ConsistentResponses();
 
   public Invariants(ClusterView cluster) {
     leaderCompleteness = new LeaderCompleteness(committed);
@@ -105,6 +107,8 @@ public final class Invariants implements Property {
     voteOnce.onSent(from, to, message);
     nothingSentBeforeDurable.onSent(from, to, message);
     witnessRules.onSent(from, to, message);
+    blankVoterNotAdmitted.onSent(from, to, message);
+    consistentResponses.onSent(from, to, message);
   }
 
   @Override

@@ -2,8 +2,10 @@ package io.balsa.raft.testkit.invariant;
 
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreStatus;
 import java.util.HashMap;
 import java.util.Map;
@@ -16,9 +18,10 @@ import java.util.Optional;
  */
 public final class MatchIsDurable implements Property {
   private record Leadership(
-      long term, long incarnation, EntryId membership, Map<NodeId, Long> matchIndex) {}
+      long term, long incarnation, MembershipEntry membership, Map<NodeId, Long> matchIndex) {}
 
-  private static final Leadership NONE = new Leadership(0, 0, EntryId.ZERO, Map.of());
+  private static final Leadership NONE =
+      new Leadership(0, 0, SnapshotMeta.NONE.membership(), Map.of());
 
   private final ClusterView cluster;
   private final LostDisks lostDisks;
@@ -40,13 +43,16 @@ public final class MatchIsDurable implements Property {
     Leadership before = leaderships.getOrDefault(node.id(), NONE);
     boolean sameLeadership =
         before.term() == status.term() && before.incarnation() == node.incarnation();
-    if (sameLeadership && before.matchIndex().equals(status.matchIndex())) {
+    MembershipEntry membership = status.membership();
+    boolean sameMembers = sameLeadership && before.membership().id().equals(membership.id());
+    if (sameMembers && before.matchIndex().equals(status.matchIndex())) {
       return;
+    }
+    if (sameLeadership && !sameMembers) {
+      checkNewVoters(status, before.membership().membership());
     }
     // If a member was removed and added again after the last check, its match index starts from 0
     // again.
-    EntryId membership = status.membership().id();
-    boolean sameMembers = sameLeadership && before.membership().equals(membership);
     Map<NodeId, Long> floor = sameMembers ? before.matchIndex() : Map.of();
     status
         .matchIndex()
@@ -54,6 +60,20 @@ public final class MatchIsDurable implements Property {
     leaderships.put(
         node.id(),
         new Leadership(status.term(), node.incarnation(), membership, status.matchIndex()));
+  }
+
+  /** A learner's acknowledgements aren't durable: it can lose its disk, and be admitted again, while they are in flight. */
+  private void checkNewVoters(CoreStatus leader, Membership before) {
+    for (NodeId voter : leader.membership().membership().voters()) {
+      long matchIndex = leader.matchIndex().getOrDefault(voter, 0L);
+      PropertyViolation.check(
+          before.isVoter(voter) || matchIndex == 0,
+          this,
+          "%s counts index %d for the new voter %s, which acknowledged it as a learner",
+          leader.self(),
+          matchIndex,
+          voter);
+    }
   }
 
   private void check(NodeView leader, NodeId peer, long before, long matchIndex) {

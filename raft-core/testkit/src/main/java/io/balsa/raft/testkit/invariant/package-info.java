@@ -21,6 +21,8 @@
  * <tr><td>{@link io.balsa.raft.testkit.invariant.MatchIsDurable}</td><td>paper Figure 2 ({@code matchIndex}), thesis §10.2.1</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.MembershipSteps}</td><td>paper §6, thesis §4.3</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.SnapshotCoversBase}</td><td>paper §7</td></tr>
+ * <tr><td>{@link io.balsa.raft.testkit.invariant.BlankVoterNotAdmitted}</td><td>trap D10</td></tr>
+ * <tr><td>{@link io.balsa.raft.testkit.invariant.ConsistentResponses}</td><td>trap L27</td></tr>
  * </table>
  *
  * <p>Depends on {@code protocol}, {@code message} and {@code model}. All checks run on the thread that drives the

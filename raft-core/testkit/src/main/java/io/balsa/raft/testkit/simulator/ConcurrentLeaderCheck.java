@@ -11,24 +11,43 @@ import java.util.List;
  */
 final class ConcurrentLeaderCheck<S extends StateMachine<?>> {
   private static final int CHECKS = 200;
+  private static final int LEASE_READS = 4;
 
   private final Simulation<S> simulation;
   private final FaultPhase<S> phase;
   private final SimClient<S> writer;
   private final SimClient<S> reader;
 
-  ConcurrentLeaderCheck(Simulation<S> simulation, FaultPhase<S> phase, SimWorkload<S> subject) {
+  ConcurrentLeaderCheck(Simulation<S> simulation, FaultPhase<S> phase) {
     this.simulation = simulation;
     this.phase = phase;
-    this.writer = new SimClient<>(simulation, subject, phase.random().split());
-    this.reader = new SimClient<>(simulation, subject, phase.random().split());
-    writer.stop();
-    reader.stop();
+    this.writer = phase.newClient();
+    this.reader = phase.newClient();
   }
 
   /** Checks repeatedly during the next four election timeouts. */
   void watch() {
     phase.repeat(CHECKS, simulation.swarm().electionNanos * 4 / CHECKS, this::check);
+    if (simulation.swarm().leases()) {
+      phase.nodes().stream().filter(SimNode::isLeader).forEach(this::readUntilLeaseEnds);
+    }
+  }
+
+  /** The first read without a lease keeps the client busy if the leader is cut off. */
+  private void readUntilLeaseEnds(SimNode<S> leader) {
+    long electionNanos = simulation.swarm().electionNanos;
+    SimClient<S> client = phase.newClient();
+    phase.later(
+        electionNanos / 2 + phase.random().nextLong(electionNanos / 4),
+        () ->
+            phase.repeat(
+                LEASE_READS,
+                electionNanos / 8,
+                () -> {
+                  if (leader.isLeader() && !client.isBusy()) {
+                    client.read(leader, true);
+                  }
+                }));
   }
 
   private void check() {

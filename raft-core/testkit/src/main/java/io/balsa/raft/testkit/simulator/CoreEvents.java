@@ -129,9 +129,10 @@ final class CoreEvents {
   private void countEffects(Ready ready) {
     // A read that is granted in the iteration in which it began hasn't waited for another node.
     for (ReadDecision read : ready.reads()) {
-      countIf(
-          read instanceof ReadDecision.Granted && read.readId() == leaseRead,
-          Coverage.READ_BY_LEASE);
+      if (read instanceof ReadDecision.Granted && read.readId() == leaseRead) {
+        simulation.reached(Coverage.READ_BY_LEASE);
+        simulation.leases().onGranted(life.node().status());
+      }
     }
     leaseRead = 0;
     for (Send send : ready.sends()) {

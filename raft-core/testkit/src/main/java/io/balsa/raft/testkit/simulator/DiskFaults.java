@@ -15,17 +15,25 @@ final class DiskFaults<S extends StateMachine<?>> {
 
   /** Stalls the next write, before or after its data has become durable. */
   void stall() {
-    SimNode<S> node =
-        phase.nodes().stream()
-            .filter(each -> each.isLeader() && phase.random().nextBoolean())
-            .findFirst()
-            .orElseGet(phase::interestingNode);
+    stall(phase.interestingNode());
+  }
+
+  private void stall(SimNode<S> node) {
     phase.start(Coverage.DISK_STALL, "the disk of " + node.id() + " stalls");
     long nanos = phase.between(50, 4_000);
     node.disk().stall(nanos);
     if (node.isRunning() && phase.random().nextBoolean()) {
       node.process().stall("balsa-log", nanos);
     }
+  }
+
+  /** Stalls the disk of a leader that has something to write. */
+  void stallLeader() {
+    phase.withLeader(
+        leader -> {
+          stall(leader);
+          phase.newClient().write(leader);
+        });
   }
 
   /** Temporarily makes flushes 10 to 100 times slower. */

@@ -7,7 +7,9 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.testkit.invariant.LogImage;
 import io.balsa.raft.testkit.invariant.NodeView;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** What a node's log must contain, according to the writes that its core has requested and its store has confirmed. */
 final class ExpectedLog {
@@ -16,6 +18,9 @@ final class ExpectedLog {
   private LogImage submitted = new LogImage(SnapshotMeta.NONE);
   private LogImage durable = new LogImage(SnapshotMeta.NONE);
   private int unwrittenBatches;
+
+  /** The id of the last batch of each completed write that the core doesn't know of yet. */
+  private final Set<Long> unreportedWrites = new HashSet<>();
 
   /** The batches of a write that has begun but hasn't succeeded. Any prefix of them may survive a crash. */
   private List<PersistBatch> unconfirmed = List.of();
@@ -43,7 +48,21 @@ final class ExpectedLog {
     return unconfirmed.isEmpty();
   }
 
+  /** Returns the size of the entries that the store can't return yet. */
+  long unwrittenBytes() {
+    long bytes = 0;
+    for (long index = submitted.lastIndex(); index > submitted.base().index(); index--) {
+      Entry entry = submitted.entry(index).orElseThrow();
+      if (durable.holdsCommitted(entry.id())) {
+        break;
+      }
+      bytes += entry.sizeBytes();
+    }
+    return bytes;
+  }
+
   void onCoreRestored() {
+    unreportedWrites.clear();
     submitted = durable.copy();
     unwrittenBatches = 0;
   }
@@ -58,7 +77,18 @@ final class ExpectedLog {
   }
 
   void onWritten() {
+    unreportedWrites.add(unconfirmed.get(unconfirmed.size() - 1).persistId());
     confirm(unconfirmed.size());
+  }
+
+  /** Checks that the core learns of whole writes. It would wait for the rest until it happens to write again. */
+  void onReported(long persistId) {
+    if (!unreportedWrites.remove(persistId)) {
+      throw new PropertyViolation(
+          "WritesReported",
+          "%s reports batch %d as durable, but its writes end with %s"
+              .formatted(node.id(), persistId, unreportedWrites));
+    }
   }
 
   private void confirm(int batches) {

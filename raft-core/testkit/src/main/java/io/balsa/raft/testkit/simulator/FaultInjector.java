@@ -10,7 +10,6 @@ final class FaultInjector<S extends StateMachine<?>> {
   private static final int BURST_CALLS_MAX = 8;
 
   private final Simulation<S> simulation;
-  private final SimWorkload<S> subject;
   private final FaultPhase<S> phase;
   private final ProcessFaults<S> process;
   private final DiskLossBeforeLastStart<S> diskLossBeforeLastStart;
@@ -18,22 +17,21 @@ final class FaultInjector<S extends StateMachine<?>> {
 
   FaultInjector(Simulation<S> simulation, SimWorkload<S> subject, SplittableRandom random) {
     this.simulation = simulation;
-    this.subject = subject;
-    this.phase = new FaultPhase<>(simulation, random);
+    this.phase = new FaultPhase<>(simulation, subject, random);
     this.process = new ProcessFaults<>(simulation, phase);
     NetworkFaults<S> network = new NetworkFaults<>(simulation, phase);
     this.diskLossBeforeLastStart = new DiskLossBeforeLastStart<>(simulation, phase, network);
     DiskFaults<S> disk = new DiskFaults<>(simulation, phase);
-    ConcurrentLeaderCheck<S> rivals = new ConcurrentLeaderCheck<>(simulation, phase, subject);
+    ConcurrentLeaderCheck<S> rivals = new ConcurrentLeaderCheck<>(simulation, phase);
     LeadershipFaults<S> leadership = new LeadershipFaults<>(simulation, phase);
     addProcess();
     addNetwork(network);
     if (simulation.swarm().churn) {
       addIfOn(FaultKind.LOST_DISKS, new DemotedVoterDiskLoss<>(simulation, phase, network)::begin);
     }
-    addIfOn(FaultKind.REPLAYS, new StaleReadResponses<>(simulation, phase, subject)::begin);
+    addIfOn(FaultKind.REPLAYS, new StaleReadResponses<>(simulation, phase)::begin);
     addIfOn(FaultKind.CLOCK_JUMPS, () -> process.replaceIsolatedLeader(network, rivals));
-    addIfOn(FaultKind.DISK_STALLS, disk::stall);
+    addIfOn(FaultKind.DISK_STALLS, disk::stall, disk::stallLeader);
     addIfOn(FaultKind.SLOW_DISKS, disk::slowDown);
     addIfOn(FaultKind.DISK_ERRORS, disk::fail);
     addIfOn(FaultKind.FULL_DISKS, disk::fill);
@@ -43,8 +41,12 @@ final class FaultInjector<S extends StateMachine<?>> {
     addIfOn(
         FaultKind.TRANSFERS,
         leadership::transfer,
-        new TransferWithPendingProposal<>(simulation, phase, subject)::begin);
+        new TransferWithPendingProposal<>(simulation, phase)::begin);
     addIfOn(FaultKind.TRANSFER_STORMS, leadership::storm);
+    addIfOn(
+        FaultKind.LAGGING_NODES,
+        () -> phase.withLeader(leader -> network.leaveBehind(leadership::transfer)),
+        () -> phase.withLeader(leader -> network.leaveBehind(leader::stop)));
     if (simulation.swarm().quiesceAfterNanos > 0) {
       kinds.add(this::pauseClients);
       kinds.add(this::pauseClients);
@@ -60,6 +62,7 @@ final class FaultInjector<S extends StateMachine<?>> {
         process::crashAll);
     addIfOn(FaultKind.CRASH_POINTS, process::armCrashPoints, process::armCrashPoints);
     addIfOn(FaultKind.CRASH_LOOPS, process::crashInLoop);
+    addIfOn(FaultKind.LOST_DISKS, process::crashAndLoseDisk);
     addIfOn(FaultKind.PAUSES, process::pauseOne);
     addIfOn(FaultKind.STROBES, process::strobe);
     addIfOn(FaultKind.STALLED_PARTS, process::stallLane);
@@ -138,8 +141,7 @@ final class FaultInjector<S extends StateMachine<?>> {
   private void startBurst(long withinNanos) {
     int callsMax = Math.min(BURST_CALLS_MAX, simulation.clientsMax());
     for (int i = phase.random().nextInt(callsMax); i >= 0; i--) {
-      SimClient<S> client = new SimClient<>(simulation, subject, phase.random().split());
-      client.stop();
+      SimClient<S> client = phase.newClient();
       phase.later(phase.random().nextLong(withinNanos), client::callAnyNode);
     }
   }

@@ -26,6 +26,7 @@ enum FaultKind {
   HALF_OPEN_LINKS,
   FLAPPING_LINKS,
   CUT_SNAPSHOTS,
+  LAGGING_NODES,
   /** Nodes receive false reports that a peer's process has ended. */
   HINTS,
 

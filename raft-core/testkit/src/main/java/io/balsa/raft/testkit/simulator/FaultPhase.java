@@ -6,6 +6,7 @@ import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * The fault phase of a run, with the helpers that all kinds of faults share. Actions that are due after the end of the
@@ -15,11 +16,13 @@ final class FaultPhase<S extends StateMachine<?>> {
   private static final long MILLI = World.MILLI;
 
   private final Simulation<S> simulation;
+  private final SimWorkload<S> subject;
   private final SplittableRandom random;
   private boolean over;
 
-  FaultPhase(Simulation<S> simulation, SplittableRandom random) {
+  FaultPhase(Simulation<S> simulation, SimWorkload<S> subject, SplittableRandom random) {
     this.simulation = simulation;
+    this.subject = subject;
     this.random = random;
   }
 
@@ -59,6 +62,19 @@ final class FaultPhase<S extends StateMachine<?>> {
     }
   }
 
+  /** Runs the action once there is a leader. Under heavy faults, there is none for most of the time. */
+  void withLeader(Consumer<SimNode<S>> action) {
+    nodes().stream()
+        .filter(SimNode::isLeader)
+        .findFirst()
+        .ifPresentOrElse(
+            action,
+            () ->
+                later(
+                    random.nextLong(4 * simulation.swarm().electionNanos),
+                    () -> withLeader(action)));
+  }
+
   void start(Coverage event, String note) {
     simulation.reached(event);
     note(note);
@@ -74,6 +90,13 @@ final class FaultPhase<S extends StateMachine<?>> {
 
   List<SimNode<S>> nodes() {
     return simulation.nodes();
+  }
+
+  /** Returns a client that makes no calls on its own. */
+  SimClient<S> newClient() {
+    SimClient<S> client = new SimClient<>(simulation, subject, random.split());
+    client.stop();
+    return client;
   }
 
   SimNode<S> anyNode() {

@@ -78,6 +78,26 @@ final class NetworkFaults<S extends StateMachine<?>> {
         phase.between(100, 5_000));
   }
 
+  /** Lets a node receive nothing while it has a call in flight and the others compact their logs, so that it needs a snapshot. */
+  void leaveBehind(Runnable meanwhile) {
+    SimNode<S> node = phase.anyNode();
+    long stepNanos = simulation.swarm().electionNanos / 4;
+    cut(
+        Coverage.ONE_WAY_CUT,
+        linksTo(node.id()),
+        phase.random().nextLong(3 * stepNanos, 6 * stepNanos));
+    if (node.isRunning()) {
+      phase.newClient().write(node);
+    }
+    phase.later(stepNanos, meanwhile);
+    phase.later(
+        2 * stepNanos,
+        () ->
+            phase
+                .allBut(List.of(node.id()))
+                .forEach(other -> simulation.get(other).takeSnapshot()));
+  }
+
   private List<Link> linksTo(NodeId node) {
     return phase.allBut(List.of(node)).stream()
         .map(other -> new Link(other.value(), node.value()))

@@ -88,6 +88,10 @@ final class ObservedCore implements CoreObserver {
       simulation.memberships().onDecided(change.change());
     } else if (input instanceof Input.ReadBarrier read) {
       undecidedReads.put(read.readId(), invariants.committed().lastIndex());
+    } else if (input instanceof Input.Persisted persisted) {
+      node.log().onReported(persisted.persistId());
+    } else if (input instanceof Input.Received received && simulation.swarm().leases()) {
+      simulation.leases().onReceived(node.id(), received.message());
     }
     appends.onInput(input);
     Objects.requireNonNull(events).onInput(input);

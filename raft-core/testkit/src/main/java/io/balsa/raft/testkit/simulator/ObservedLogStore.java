@@ -7,6 +7,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -46,6 +47,7 @@ final class ObservedLogStore implements LogStore {
     own.removeIf(batch -> !batch.group().equals(GroupId.DEFAULT));
     long lastIndex = expected.durable().lastIndex();
     if (!own.isEmpty()) {
+      life.observe(this::checkCache);
       expected.onWriting(own);
     }
     own.forEach(batch -> passPoints(batch, lastIndex, false));
@@ -55,6 +57,20 @@ final class ObservedLogStore implements LogStore {
       life.observe(expected::onWritten);
     }
     own.forEach(batch -> passPoints(batch, lastIndex, true));
+  }
+
+  /** The cache has the only readable copy of the entries that wait for the disk, so it must exceed its budget for them. */
+  private void checkCache() {
+    SimNode<?> node = life.node();
+    if (node.isSettled() && !node.isWitness() && !node.raftNode().stopped().isDone()) {
+      long cached = node.raftNode().status().cachedBytes();
+      long unwritten = expected.unwrittenBytes();
+      if (cached < unwritten) {
+        throw new PropertyViolation(
+            "UnwrittenEntriesCached",
+            "%s caches %d bytes, but %d wait for its disk".formatted(node.id(), cached, unwritten));
+      }
+    }
   }
 
   private void passPoints(PersistBatch batch, long lastIndexBefore, boolean isDurable) {

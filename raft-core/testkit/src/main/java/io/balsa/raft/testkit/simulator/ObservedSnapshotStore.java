@@ -56,6 +56,8 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
     @Override
     public void commit() {
+      life.observe(
+          () -> life.simulation().invariants().committed().checkSnapshot(life.node(), meta));
       boolean isReceived = meta.index() > life.node().appliedIndex();
       life.pass(isReceived ? CrashPoint.SNAPSHOT_ARRIVED : CrashPoint.SNAPSHOT_CAPTURED);
       writer.commit();

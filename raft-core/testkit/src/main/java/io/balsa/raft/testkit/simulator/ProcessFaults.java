@@ -85,10 +85,17 @@ final class ProcessFaults<S extends StateMachine<?>> {
     node.disk().beforeChange(1 + phase.random().nextInt(20), () -> crash(node));
   }
 
+  void crashAndLoseDisk() {
+    crash(phase.anyNode(), true);
+  }
+
   private void crash(SimNode<S> node) {
+    crash(node, phase.random().nextInt(DISK_LOST_ONE_IN) == 0);
+  }
+
+  private void crash(SimNode<S> node, boolean losesDisk) {
     if (!node.isDown()) {
       node.crash("");
-      boolean losesDisk = phase.random().nextInt(DISK_LOST_ONE_IN) == 0;
       if (losesDisk && simulation.swarm().has(FaultKind.LOST_DISKS)) {
         diskLoss.lose(node);
       }

@@ -1,8 +1,11 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import java.time.Duration;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -36,6 +39,9 @@ final class QuiescencePhase<S extends StateMachine<?>> {
     SimNode<S> leader =
         simulation.nodes().stream().filter(SimNode::isLeader).findFirst().orElseThrow();
     SimNode<S> any = simulation.nodes().get(random.nextInt(simulation.nodes().size()));
+    if (!any.isWitness() && random.nextInt(4) == 0) {
+      readBehindBlockedQuery(any);
+    }
     boolean needsElection = false;
     switch (random.nextInt(3)) {
       case 0 -> write(any.isWitness() ? leader : any);
@@ -65,6 +71,22 @@ final class QuiescencePhase<S extends StateMachine<?>> {
     await(
         () -> simulation.count(Coverage.WRITE_COMMITTED) > before,
         "a quiescent group doesn't acknowledge a write");
+  }
+
+  /** A call must time out although the group runs no timers of its own. */
+  private void readBehindBlockedQuery(SimNode<S> node) {
+    simulation.world().sleep(2 * electionNanos()); // The last timer writes the commit hint.
+    long timeout = simulation.swarm().raft.readTimeoutNanos() * 5 / 4 + electionNanos();
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    var unused =
+        node.raftNode()
+            .query(ReadMode.LOCAL, () -> node.process().await(gate, Duration.ofNanos(2 * timeout)));
+    CompletableFuture<?> read = node.raftNode().query(ReadMode.LOCAL, () -> true);
+    if (!simulation.await(read::isDone, timeout)) {
+      throw new PropertyViolation(
+          "CallsTimeOut", "a local read of the quiescent " + node.id() + " doesn't time out");
+    }
+    gate.complete(null);
   }
 
   private void restart(SimNode<S> node) {

@@ -3,10 +3,12 @@ package io.balsa.raft.testkit.simulator;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.Link;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +25,8 @@ final class SentMessages {
   /** @param incarnations the sum of both nodes' incarnations when the message was sent */
   private record Sent(SimNode<?> from, SimNode<?> to, GroupMessage message, long incarnations) {}
 
+  private record Read(NodeId node, GroupMessage request) {}
+
   private final Simulation<?> simulation;
   private final SplittableRandom random;
   private final List<Sent> sample = new ArrayList<>();
@@ -32,6 +36,9 @@ final class SentMessages {
 
   /** The most recent proposal on each link. */
   private final Map<Link, Sent> proposals = new TreeMap<>();
+
+  /** The incarnation that sent each request for a read index. Never iterated. */
+  private final Map<Read, Long> readers = new HashMap<>();
 
   private Consumer<Link> onChunk = link -> {};
   private long snapshotBytesMax;
@@ -44,6 +51,8 @@ final class SentMessages {
   void record(SimNode<?> from, SimNode<?> to, GroupMessage message) {
     if (message.message() instanceof Message.InstallSnapshotRequest chunk) {
       snapshotBytesMax = Math.max(snapshotBytesMax, chunk.offset());
+    } else if (message.message() instanceof Message.ReadIndexRequest) {
+      checkUnique(new Read(from.id(), message), from.incarnation());
     }
     if (simulation.network().isCalm()) {
       return;
@@ -67,6 +76,14 @@ final class SentMessages {
     }
     if (to.isDown()) {
       maybeReplayLater(sent, Coverage.DELIVERED_TO_NEXT_INCARNATION);
+    }
+  }
+
+  /** A replayed response must not match a request of a later incarnation. */
+  private void checkUnique(Read read, long incarnation) {
+    Long before = readers.put(read, incarnation);
+    if (before != null && before != incarnation) {
+      throw new PropertyViolation("ReadIdsUnique", read + " was already sent before a restart");
     }
   }
 

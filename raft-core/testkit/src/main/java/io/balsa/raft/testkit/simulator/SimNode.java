@@ -401,6 +401,12 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     }
   }
 
+  void takeSnapshot() {
+    if (isRunning() && !isWitness()) {
+      var unused = raftNode().takeSnapshot();
+    }
+  }
+
   Link linkTo(SimNode<?> other) {
     return new Link(id.value(), other.id.value());
   }

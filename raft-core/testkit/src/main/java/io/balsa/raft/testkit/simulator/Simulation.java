@@ -36,6 +36,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
   private final Invariants invariants;
   private final Optional<StateComparison<S>> stateComparison;
   private final SentMessages sent;
+  private final LeaseCheck leases;
   private final WireRoundTrip wire;
   private final MembershipChangeCounter changes = new MembershipChangeCounter(this);
   private final PossibleMemberships memberships = new PossibleMemberships(this);
@@ -66,6 +67,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
             ? Optional.of(new StateComparison<>(machines, invariants.committed()))
             : Optional.empty();
     this.sent = new SentMessages(this);
+    this.leases = new LeaseCheck(world, swarm);
     this.wire = new WireRoundTrip(this, options.wires());
     List<NodeId> ids =
         IntStream.rangeClosed(1, swarm.nodes + swarm.spares)
@@ -137,6 +139,10 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
 
   Optional<StateComparison<S>> stateComparison() {
     return stateComparison;
+  }
+
+  LeaseCheck leases() {
+    return leases;
   }
 
   SentMessages sent() {

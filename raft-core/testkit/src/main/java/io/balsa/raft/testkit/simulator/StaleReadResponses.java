@@ -15,13 +15,11 @@ final class StaleReadResponses<S extends StateMachine<?>> {
   private final SimClient<S> reader;
   private final SimClient<S> writer;
 
-  StaleReadResponses(Simulation<S> simulation, FaultPhase<S> phase, SimWorkload<S> subject) {
+  StaleReadResponses(Simulation<S> simulation, FaultPhase<S> phase) {
     this.simulation = simulation;
     this.phase = phase;
-    this.reader = new SimClient<>(simulation, subject, phase.random().split());
-    this.writer = new SimClient<>(simulation, subject, phase.random().split());
-    reader.stop();
-    writer.stop();
+    this.reader = phase.newClient();
+    this.writer = phase.newClient();
   }
 
   void begin() {

@@ -16,12 +16,10 @@ final class TransferWithPendingProposal<S extends StateMachine<?>> {
   private final FaultPhase<S> phase;
   private final SimClient<S> writer;
 
-  TransferWithPendingProposal(
-      Simulation<S> simulation, FaultPhase<S> phase, SimWorkload<S> subject) {
+  TransferWithPendingProposal(Simulation<S> simulation, FaultPhase<S> phase) {
     this.simulation = simulation;
     this.phase = phase;
-    this.writer = new SimClient<>(simulation, subject, phase.random().split());
-    writer.stop();
+    this.writer = phase.newClient();
   }
 
   void begin() {

@@ -12,10 +12,7 @@ final class SimulatorTest {
   /** Situations too rare for {@link #SEEDS} seeds. The command-line simulator expects them in every thousand. */
   private static final EnumSet<Coverage> RARE =
       EnumSet.of(
-          Coverage.RECOVERY_FROM_SNAPSHOT_ONLY,
-          Coverage.LOG_READ_TOO_LATE,
-          Coverage.BACKLOG_LOST,
-          Coverage.TRANSFER_DUE_TO_SLOW_DISK);
+          Coverage.RECOVERY_FROM_SNAPSHOT_ONLY, Coverage.LOG_READ_TOO_LATE, Coverage.BACKLOG_LOST);
 
   /** The minimum number of crash points. The command-line simulator expects all of them in a thousand seeds. */
   private static final int POINTS_MIN = CrashPoint.values().length * 3 / 4;
