@@ -466,6 +466,9 @@ final class WatchDispatcher {
   void onHistoryMemory(WatchStream stream) {
     stream.memory().onHistoryReserved();
     scheduleHistory(stream);
+    if (!stream.isScheduled) {
+      onReady(stream); // Releases the memory, for example if the watcher has ended meanwhile.
+    }
   }
 
   private void scheduleHistory(WatchStream stream) {

@@ -277,6 +277,19 @@ class WatchHubTest {
   }
 
   @Test
+  void watchThatEndsWhileWaitingForMemoryKeepsNone() {
+    write(history.put("a", "1"));
+    MemoryBudget.Reservation others = responseMemory.open();
+    others.set(4 << 20);
+    create("a", request -> request.setStartRevision(1));
+    assertThat(responseMemory.waiting()).isOne();
+    request(cancel(0));
+    others.close();
+    runHub();
+    assertThat(responseMemory.used()).isZero();
+  }
+
+  @Test
   void watchesWithoutMemoryAreRejected() {
     int keyBytes = (1 << 20) / 8;
     for (int i = 0; i < 3; i++) {
