@@ -43,6 +43,8 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -118,7 +120,7 @@ public final class AuthService {
       throw KvError.NO_PASSWORD_USER.exception();
     }
     CompletableFuture<Boolean> matches =
-        user == null
+        user == null || user.getPassword().isEmpty()
             ? passwords.matchesUnknownUser(request.getPassword(), call::isClosed)
             : passwords.matches(request.getPassword(), user.getPassword(), call::isClosed);
     return matches.thenApply(
@@ -160,10 +162,23 @@ public final class AuthService {
   private CompletableFuture<Done> userChangePassword(
       AuthUserChangePasswordRequest request, Call call) {
     AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword();
+    if (request.getPassword().isEmpty()) {
+      hashed.setHashedPassword(decodeHash(request.getHashedPassword()));
+      return propose(call.command().setUserChangePassword(hashed));
+    }
     return passwords
         .hash(request.getPassword())
         .thenApply(hash -> call.command().setUserChangePassword(hashed.setHashedPassword(hash)))
         .thenCompose(this::propose);
+  }
+
+  /** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
+  private static String decodeHash(String base64) {
+    try {
+      return new String(Base64.getDecoder().decode(base64), StandardCharsets.US_ASCII);
+    } catch (IllegalArgumentException e) {
+      throw KvError.NO_PASSWORD_USER.exception();
+    }
   }
 
   private CompletableFuture<AuthUserGetResponse> userGet(AuthUserGetRequest request, Call call) {

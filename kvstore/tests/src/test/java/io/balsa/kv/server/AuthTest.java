@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AlarmRequest;
@@ -53,6 +54,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -266,6 +268,24 @@ final class AuthTest {
                 .userGet(AuthUserGetRequest.newBuilder().setName("ada").build())
                 .getRolesList())
         .containsExactly("root");
+  }
+
+  @Test
+  void passwordChangeWithoutPlainTextNeverSetsTheEmptyPassword() {
+    AuthClient root = enableAuth();
+    var change = AuthUserChangePasswordRequest.newBuilder().setName("ada");
+    String hash =
+        Base64.getEncoder().encodeToString(BCrypt.withDefaults().hash(4, "new".toCharArray()));
+
+    root.auth().userChangePassword(change.setHashedPassword(hash).build());
+    assertFails(() -> anonymous().logIn("ada", ""), KvError.AUTH_FAILED);
+    assertThat(anonymous().logIn("ada", "new")).isNotEmpty();
+
+    root.auth().userChangePassword(change.clearHashedPassword().build());
+    assertFails(() -> anonymous().logIn("ada", ""), KvError.AUTH_FAILED);
+    assertFails(
+        () -> root.auth().userChangePassword(change.setHashedPassword("?").build()),
+        KvError.NO_PASSWORD_USER);
   }
 
   @Test
