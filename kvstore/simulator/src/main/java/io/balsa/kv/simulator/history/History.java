@@ -9,7 +9,6 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.RequestModel;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.mvcc.RevisionEvents;
-import io.balsa.raft.model.StorageException;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
@@ -63,7 +62,7 @@ public final class History {
         new ApplyListener() {
           @Override
           public void onApplied(List<RevisionEvents> applied, long revision) {
-            record(member, source, applied);
+            world.check(() -> record(member, source, applied));
           }
 
           @Override
@@ -74,21 +73,15 @@ public final class History {
   }
 
   private void record(String member, EventSource source, List<RevisionEvents> applied) {
-    try {
-      for (RevisionEvents next : applied) {
-        readThrough(next.revision() - 1, source);
-        if (next.revision() > revision()) {
-          append(next);
-        } else {
-          compare(member, next);
-        }
+    for (RevisionEvents next : applied) {
+      readThrough(next.revision() - 1, source);
+      if (next.revision() > revision()) {
+        append(next);
+      } else {
+        compare(member, next);
       }
-      readThrough(source.currentRevision(), source);
-    } catch (StorageException damaged) {
-      throw damaged; // The member stops.
-    } catch (RuntimeException | AssertionError violation) {
-      world.fail(violation);
     }
+    readThrough(source.currentRevision(), source);
   }
 
   /** Listeners don't receive the events of large revisions. */

@@ -137,7 +137,8 @@ public final class LeaseLedger implements MemberListener {
     @Override
     public void onRestored() {
       applied.clear();
-      state.leases().all().forEach(lease -> applied.put(lease.id(), findOrBegin(lease)));
+      world.check(
+          () -> state.leases().all().forEach(lease -> applied.put(lease.id(), findOrBegin(lease))));
       publish();
     }
 

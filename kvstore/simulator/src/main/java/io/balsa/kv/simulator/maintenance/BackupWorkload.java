@@ -24,7 +24,6 @@ import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
-import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -216,16 +215,12 @@ public final class BackupWorkload implements Workload {
 
     void onSend(SimCall call) {
       downloads.remove(call);
-      try {
-        accounts =
-            call.member()
-                .engine()
-                .map(engine -> engine.context().state())
-                .filter(state -> state.lastApplied().equals(applied))
-                .map(Backup.Accounts::of);
-      } catch (DataCorruptionException e) {
-        accounts = Optional.empty(); // The member's disk has a damaged block.
-      }
+      accounts =
+          call.member()
+              .engine()
+              .map(engine -> engine.context().state())
+              .filter(state -> state.lastApplied().equals(applied))
+              .map(Backup.Accounts::of);
     }
 
     @Override

@@ -111,10 +111,11 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
     return process.random().nextInt(100) < missPercent;
   }
 
-  /** Only reads on the member's own lanes find the block. */
+  /** Only the member's own reads find the block, not those of oracles. */
   @Override
   public boolean readsDamage() {
     return hasBadBlock
+        && !process.world().isChecking()
         && World.currentProcess().equals(Optional.of(process))
         && process.random().nextInt(READS_PER_BAD_BLOCK) == 0
         && member.disk().files().exists(BAD_BLOCK);

@@ -23,6 +23,7 @@ public final class CopiesOracle implements Workload, MemberListener {
   private final StoreRun run;
   private final MemberLedger ledger;
   private final Map<NodeId, Long> applied = new HashMap<>();
+  private final Map<NodeId, MemberProcess> processes = new HashMap<>();
 
   public CopiesOracle(StoreRun run) {
     this.run = run;
@@ -41,7 +42,7 @@ public final class CopiesOracle implements Workload, MemberListener {
             .filter(
                 voter ->
                     ledger.isImpaired(voter)
-                        || ledger.status(voter).map(NodeStatus::persistedIndex).orElse(0L) >= index)
+                        || ledger.status(voter).map(this::storedIndex).orElse(0L) >= index)
             .count();
     // A restore writes entry 1 to all disks, also to those of members that have yet to start.
     run.check(
@@ -51,6 +52,12 @@ public final class CopiesOracle implements Workload, MemberListener {
         index,
         copies,
         run.cluster());
+  }
+
+  /** A stopped node publishes no further status, but still completes and acknowledges its last writes. */
+  private long storedIndex(NodeStatus node) {
+    MemberProcess process = processes.get(node.self());
+    return process != null && process.isStopping() ? node.lastIndex() : node.persistedIndex();
   }
 
   private void onChange(Membership before) {
@@ -104,6 +111,7 @@ public final class CopiesOracle implements Workload, MemberListener {
   @Override
   public void onOpened(MemberProcess process, Engine engine) {
     NodeStatus node = engine.context().node().status();
+    processes.put(node.self(), process);
     long before = applied.getOrDefault(node.self(), 0L);
     run.check(
         node.lastIndex() >= before || ledger.isImpaired(node.self()),

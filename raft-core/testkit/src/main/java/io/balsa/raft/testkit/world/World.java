@@ -45,6 +45,7 @@ public final class World implements AutoCloseable {
   private final FaultSwitches switches;
   private final Map<String, SplittableRandom> streams = new HashMap<>();
   private final Map<String, long[]> counters = new HashMap<>();
+  private int runningChecks;
 
   public World(long seed) {
     this(seed, Set.of());
@@ -159,7 +160,14 @@ public final class World implements AutoCloseable {
 
   /** Runs a check whose exception must end the run although the caller, such as a future, would swallow it. */
   public void check(Runnable check) {
+    runningChecks++;
     scheduler.runGuarded(check);
+    runningChecks--;
+  }
+
+  /** Returns whether the caller is within a {@link #check}, which faults should spare. */
+  public boolean isChecking() {
+    return runningChecks > 0;
   }
 
   /** Sets a check to run after each event. */
