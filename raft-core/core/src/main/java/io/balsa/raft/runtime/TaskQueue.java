@@ -18,6 +18,7 @@ final class TaskQueue implements RaftRuntime.Lane {
   private static final Logger log = LoggerFactory.getLogger(TaskQueue.class);
 
   final String name;
+  final UnservedQueues.Link unserved = new UnservedQueues.Link();
   private final int parallelism;
   private final Workers workers;
   private final TimerThread timerThread;

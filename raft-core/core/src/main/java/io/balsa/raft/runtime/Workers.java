@@ -2,8 +2,6 @@ package io.balsa.raft.runtime;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedList;
-import java.util.Queue;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,8 +23,7 @@ final class Workers {
   private final ArrayList<Worker> workers = new ArrayList<>();
 
   /** The queues for which no thread could be started. Guarded by the monitor of this object. */
-  @SuppressWarnings("JdkObsolete") // An ArrayDeque loses its elements if it has no memory to grow.
-  private final Queue<TaskQueue> unserved = new LinkedList<>();
+  private final UnservedQueues unserved = new UnservedQueues();
 
   private volatile boolean isStopped;
 
