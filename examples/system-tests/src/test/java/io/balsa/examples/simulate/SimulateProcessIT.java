@@ -15,10 +15,15 @@ import org.junit.jupiter.api.Test;
 /** Runs the script {@code examples/bin/simulate}. */
 class SimulateProcessIT {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
+  private static final Map<String, String> NO_BUILD = Map.of("BALSA_BUILD", "never");
+
+  /** A few seeds end before the optimizing compiler pays off. */
+  private static final Map<String, String> QUICK =
+      Map.of("BALSA_BUILD", "never", "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
 
   @Test
   void seedsPass() throws IOException, InterruptedException {
-    Finished run = simulate("--seeds", "5", "--jobs", "2");
+    Finished run = simulate(QUICK, "--seeds", "5", "--jobs", "2");
     assertThat(run.exitCode()).as("%s", run).isZero();
     assertThat(run.out()).endsWith("\n5 passed, 0 failed\n");
   }
@@ -26,21 +31,22 @@ class SimulateProcessIT {
   /** Needs the source code and a compiler. */
   @Test
   void detectsBugInProtocolCore() throws IOException, InterruptedException {
-    Finished run = simulate("--bug", "CORE_COMMIT_ONE_SHORT_OF_MAJORITY");
+    Finished run = simulate(QUICK, "--bug", "CORE_COMMIT_ONE_SHORT_OF_MAJORITY");
     assertThat(run.exitCode()).as("%s", run).isZero();
     assertThat(run.out()).contains("CORE_COMMIT_ONE_SHORT_OF_MAJORITY was detected");
   }
 
   @Test
   void wrongUsageExitsWithTwo() throws IOException, InterruptedException {
-    Finished run = simulate("--seeds", "many");
+    Finished run = simulate(NO_BUILD, "--seeds", "many");
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).hasLineCount(1);
   }
 
-  private static Finished simulate(String... args) throws IOException, InterruptedException {
+  private static Finished simulate(Map<String, String> environment, String... args)
+      throws IOException, InterruptedException {
     Path script = Trees.repository().resolve("examples/bin/simulate");
     List<String> command = Stream.concat(Stream.of(script.toString()), Stream.of(args)).toList();
-    return Finished.run(command, "", Map.of("BALSA_BUILD", "never"), DEADLINE);
+    return Finished.run(command, "", environment, DEADLINE);
   }
 }

@@ -8,12 +8,25 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.Feature;
+import io.balsa.kv.server.Frontend;
+import io.balsa.kv.server.LocalMember;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.state.ApplyHooks;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.spi.RaftMetrics;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -149,6 +162,35 @@ final class SimMemberTest {
     assertThat(ready).isCompletedExceptionally();
   }
 
+  /** The process of an embedded member outlives it. A task that used the closed state would fail the world. */
+  @Test
+  void closedMemberLeavesNoTimers() {
+
+    SimProcess application = world.newProcess(first.name());
+    SimEnvironment environment = new SimEnvironment(first, application);
+    Flags flags =
+        Flags.parse(
+            List.of("--data-dir=" + SimMember.DATA_DIR, "--auto-compaction-retention=10s"),
+            new TreeMap<>());
+    ServerConfig config = ServerConfig.of(flags, first.disk().files(), environment.tuning());
+    Runnable embed =
+        () -> {
+          LocalMember member = LocalMember.open(config, environment, resources -> new NoFrontend());
+          member.publish();
+          application.join(member.engine().ready());
+          member.close();
+        };
+    world.join(CompletableFuture.runAsync(embed, application::spawn));
+    world.join(application.io().shutdown()); // The simulated network has timers of its own.
+    world.sleep(60 * MINUTE);
+
+    long before = world.events();
+    world.sleep(60 * MINUTE);
+    assertThat(world.events() - before)
+        .as("events, including the end of the sleep")
+        .isLessThanOrEqualTo(1);
+  }
+
   private void startAll() {
     List<String> flags =
         List.of(SimMembers.initialCluster(members), "--auto-compaction-retention=10s");
@@ -184,5 +226,37 @@ final class SimMemberTest {
 
   private static long revision(SimMember member) {
     return state(member).events().currentRevision();
+  }
+
+  private static final class NoFrontend implements Frontend {
+    @Override
+    public List<Feature> features() {
+      return List.of();
+    }
+
+    @Override
+    public LongConsumer storeWrites() {
+      return nanos -> {};
+    }
+
+    @Override
+    public ApplyHooks.ApplyTimer applies() {
+      return (commands, through, nanos) -> {};
+    }
+
+    @Override
+    public BiConsumer<MemberId, Duration> measurePeers(MemberId self, Transport transport) {
+      return (peer, roundTrip) -> {};
+    }
+
+    @Override
+    public RaftMetrics measure(Engine engine) {
+      return new RaftMetrics() {};
+    }
+
+    @Override
+    public Runnable serve(Engine engine) {
+      return () -> {};
+    }
   }
 }

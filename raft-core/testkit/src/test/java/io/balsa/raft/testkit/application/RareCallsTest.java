@@ -35,6 +35,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -121,35 +123,84 @@ final class RareCallsTest {
     assertThat(sendChunks(a, 0, 8)).endsWith(16L);
   }
 
-  /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
-  private List<Long> sendChunks(RaftNode<?> a, long... offsets) {
-    List<Long> acknowledged = new ArrayList<>();
-    Transport peer = network.transport(B);
-    peer.start(
-        new Transport.Inbound() {
-          @Override
-          public void onMessages(NodeId from, List<GroupMessage> messages) {
-            for (GroupMessage each : messages) {
-              if (each.message() instanceof Message.InstallSnapshotResponse response) {
-                acknowledged.add(response.nextOffset());
-              }
-            }
-          }
+  @Test
+  void repeatedChunksOfAFormerLeaderDoNotKeepTheNewLeaderWaiting() {
+    config.electionTimeout(Duration.ofSeconds(1));
+    RaftNode<?> a = open(A, new RegisterMap(), A, B, C);
+    RaftNode<?> b = open(B, new RegisterMap(), A, B, C);
+    a.awaitLeader(MINUTE);
+    runtime.advance(MINUTE);
+    b.close();
+    long term = a.status().term() + 1;
+    Peer former = new Peer(NodeId.of("former"));
+    Peer leader = new Peer(C);
+    former.send(probe(term));
+    for (int second = 0; second < 13; second++) {
+      former.send(chunk(a, term, 100, 0));
+      leader.send(probe(term + 1));
+      runtime.advance(Duration.ofSeconds(1));
+    }
 
-          @Override
-          public void onPeerUnreachable(NodeId node) {}
-        });
+    assertThat(
+            leader
+                .received(Message.AppendRejected.class)
+                .map(Message.AppendRejected::incomingSnapshotIndex))
+        .startsWith(100L)
+        .endsWith(0L);
+  }
+
+  /** Returns an append that lies beyond the receiver's log. */
+  private static Message probe(long term) {
+    return new Message.AppendRequest(term, new EntryId(1, 100), List.of(), 0);
+  }
+
+  private static Message chunk(RaftNode<?> a, long term, long lastIndex, long offset) {
     SnapshotMeta meta =
         new SnapshotMeta(
-            new EntryId(1, 1), new MembershipEntry(EntryId.ZERO, a.status().membership()));
-    for (long offset : offsets) {
-      Message chunk =
-          new Message.InstallSnapshotRequest(
-              a.status().term(), meta, 1, offset, Bytes.ofLong(1), false);
-      peer.send(A, List.of(new GroupMessage(GroupId.DEFAULT, chunk)));
+            new EntryId(1, lastIndex), new MembershipEntry(EntryId.ZERO, a.status().membership()));
+    return new Message.InstallSnapshotRequest(term, meta, 1, offset, Bytes.ofLong(1), false);
+  }
+
+  /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
+  private List<Long> sendChunks(RaftNode<?> a, long... offsets) {
+    Peer peer = new Peer(B);
+    peer.send(
+        LongStream.of(offsets)
+            .mapToObj(offset -> chunk(a, a.status().term(), 1, offset))
+            .toArray(Message[]::new));
+    return peer.received(Message.InstallSnapshotResponse.class)
+        .map(Message.InstallSnapshotResponse::nextOffset)
+        .toList();
+  }
+
+  /** A node that sends the test's messages to {@link #A}. */
+  private final class Peer implements Transport.Inbound {
+    private final List<GroupMessage> inbox = new ArrayList<>();
+    private final Transport transport;
+
+    Peer(NodeId id) {
+      transport = network.transport(id);
+      transport.start(this);
     }
-    runtime.runDueTasks();
-    return acknowledged;
+
+    void send(Message... messages) {
+      for (Message message : messages) {
+        transport.send(A, List.of(new GroupMessage(GroupId.DEFAULT, message)));
+      }
+      runtime.runDueTasks();
+    }
+
+    <T> Stream<T> received(Class<T> type) {
+      return inbox.stream().map(GroupMessage::message).filter(type::isInstance).map(type::cast);
+    }
+
+    @Override
+    public void onMessages(NodeId from, List<GroupMessage> messages) {
+      inbox.addAll(messages);
+    }
+
+    @Override
+    public void onPeerUnreachable(NodeId node) {}
   }
 
   @Test
