@@ -49,6 +49,7 @@ final class Administrator {
   private final SplittableRandom random;
   private final SimClient client;
   private final Map<String, List<AuthenticateRequest>> logins = new TreeMap<>();
+  private boolean isCalling;
   private int passwords;
   private long grants;
   private long lease = Long.MAX_VALUE;
@@ -69,11 +70,13 @@ final class Administrator {
     }
     Optional<Change> missing = missing().filter(step -> random.nextInt(8) > 0);
     Change change = missing.orElseGet(this::randomChange);
+    isCalling = true;
     client.call(
         change.rpc,
         change.request.build(),
         TIMEOUT,
         reply -> {
+          isCalling = false;
           if (reply.isOk() && random.nextInt(change.rpc == Rpc.AUTH_ENABLE ? 2 : 30) == 0) {
             run.onAdminChange();
           }
@@ -86,6 +89,10 @@ final class Administrator {
                   : random.nextLong(run.phase() == Phase.FAULTS ? 300 * MILLI : SECOND),
               this::act);
         });
+  }
+
+  boolean isCalling() {
+    return isCalling;
   }
 
   /** Returns the next step towards enabled authentication with users that have some rights. */

@@ -5,6 +5,7 @@ import static io.balsa.raft.testkit.world.World.SECOND;
 
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.AuthStatusRequest;
@@ -200,12 +201,20 @@ public final class AuthWorkload implements Workload, MemberListener {
     calls.forEach(SimCall::cancel);
   }
 
+  @Override
+  public Optional<String> unsettled() {
+    return administrator.isCalling()
+        ? Optional.of("the administrator's last change")
+        : Optional.empty();
+  }
+
   /** A new user can log in, and use the token on every voter, but not after it has expired. */
   @Override
   public void check() {
     SimClient root = newClient("root");
     for (var step = administrator.missing(); step.isPresent(); step = administrator.missing()) {
-      run.served(root, step.get().rpc(), step.get().request().build());
+      // A visitor's cancelled call may still add root.
+      run.served(root, step.get().rpc(), step.get().request().build(), KvError.USER_EXISTS);
     }
     run.served(
         root,

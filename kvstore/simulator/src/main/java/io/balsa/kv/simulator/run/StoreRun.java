@@ -79,6 +79,8 @@ public final class StoreRun {
     awaitAll(Workload::unrecovered);
     hasRecovered = true;
     world.sleep(electionNanos());
+    // A member that has just returned may still have executed an old request to change the members.
+    awaitAll(Workload::unrecovered);
   }
 
   private void enter(Phase next) {
