@@ -492,7 +492,11 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   }
 
   private static long bytesOf(PersistBatch batch) {
-    return batch.entries().stream().mapToLong(Entry::sizeBytes).sum();
+    long bytes = 0;
+    for (Entry entry : batch.entries()) {
+      bytes += entry.sizeBytes();
+    }
+    return bytes;
   }
 
   private void addToCache(PersistBatch batch) {

@@ -3,6 +3,7 @@ package io.balsa.raft.testkit.simulator;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,9 @@ final class SimClient<S extends StateMachine<?>> {
   private final SplittableRandom random;
   private boolean stopped;
   private boolean busy;
+
+  /** The number of operations since the last success. The client backs off by a millisecond for each. */
+  private int attempts;
 
   /** The number of the current operation. The result of an earlier one, which has timed out, is only checked. */
   private long current;
@@ -44,7 +48,8 @@ final class SimClient<S extends StateMachine<?>> {
     current++;
     busy = false;
     if (!stopped) {
-      long delayNanos = 1 + random.nextLong(simulation.swarm().thinkNanos);
+      long delayNanos =
+          1 + random.nextLong(Math.max(simulation.swarm().thinkNanos, attempts++ * World.MILLI));
       simulation.world().after(simulation.pauseLeftNanos() + delayNanos, this::act);
     }
   }
@@ -136,6 +141,7 @@ final class SimClient<S extends StateMachine<?>> {
 
   private void finishWrite(long number, Outcome<Object> outcome) {
     if (outcome instanceof Outcome.Committed<Object> committed) {
+      attempts = 0;
       simulation.reached(Coverage.WRITE_COMMITTED);
       simulation.listener().ifPresent(listener -> report(listener, number, committed.result()));
     } else if (outcome instanceof Outcome.Rejected<Object>) {
@@ -173,6 +179,7 @@ final class SimClient<S extends StateMachine<?>> {
               public void onServed(long appliedIndex) {
                 Object value = subject.observe(node.stateMachine(), number);
                 if (operation == current) {
+                  attempts = 0;
                   simulation.reached(Coverage.READ_SERVED);
                   simulation
                       .listener()

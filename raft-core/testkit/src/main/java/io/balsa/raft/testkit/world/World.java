@@ -112,19 +112,25 @@ public final class World implements AutoCloseable {
     return scheduler.await(future, timeoutNanos);
   }
 
-  /** Blocks until the condition holds, which is tested every 10 ms. Returns false if the time has passed before. */
+  /** Blocks until the condition holds, which is tested every 10 to 100 ms. Returns false if the time has passed before. */
   public boolean await(BooleanSupplier condition, long timeoutNanos) {
     CompletableFuture<Boolean> holds = new CompletableFuture<>();
-    poll(condition, now() + timeoutNanos, holds);
+    poll(condition, 10 * MILLI, now() + timeoutNanos, holds);
     return await(holds, FOREVER) && holds.join();
   }
 
-  private void poll(BooleanSupplier condition, long deadline, CompletableFuture<Boolean> result) {
+  private void poll(
+      BooleanSupplier condition,
+      long pauseNanos,
+      long deadline,
+      CompletableFuture<Boolean> result) {
     boolean holds = condition.getAsBoolean();
     if (holds || now() >= deadline) {
       result.complete(holds);
     } else {
-      after(Math.min(10 * MILLI, deadline - now()), () -> poll(condition, deadline, result));
+      after(
+          Math.min(pauseNanos, deadline - now()),
+          () -> poll(condition, Math.min(pauseNanos + MILLI, 100 * MILLI), deadline, result));
     }
   }
 
