@@ -44,8 +44,12 @@ final class Administrator {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final String ROOT = AuthState.ROOT;
 
+  private static final List<Rpc> RESTRICTIONS =
+      List.of(Rpc.AUTH_ENABLE, Rpc.USER_DELETE, Rpc.USER_REVOKE_ROLE, Rpc.ROLE_DELETE);
+
   private final StoreRun run;
   private final Supplier<AuthState> state;
+  private final Runnable beforeRestriction;
   private final SplittableRandom random;
   private final SimClient client;
   private final Map<String, List<AuthenticateRequest>> logins = new TreeMap<>();
@@ -56,9 +60,11 @@ final class Administrator {
 
   record Change(Rpc rpc, Message.Builder request) {}
 
-  Administrator(StoreRun run, Supplier<AuthState> state) {
+  /** @param beforeRestriction called before the requests that take most rights away */
+  Administrator(StoreRun run, Supplier<AuthState> state, Runnable beforeRestriction) {
     this.run = run;
     this.state = state;
+    this.beforeRestriction = beforeRestriction;
     this.random = run.random();
     this.client = run.cluster().clients().create("administrator");
   }
@@ -71,6 +77,9 @@ final class Administrator {
     Optional<Change> missing = missing().filter(step -> random.nextInt(8) > 0);
     Change change = missing.orElseGet(this::randomChange);
     isCalling = true;
+    if (RESTRICTIONS.contains(change.rpc)) {
+      beforeRestriction.run();
+    }
     client.call(
         change.rpc,
         change.request.build(),

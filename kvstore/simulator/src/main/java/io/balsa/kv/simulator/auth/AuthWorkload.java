@@ -40,6 +40,8 @@ public final class AuthWorkload implements Workload, MemberListener {
   private static final int LOGINS_MAX = 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
+  private static final List<Rpc> STREAMS =
+      List.of(Rpc.SNAPSHOT, Rpc.SNAPSHOT, Rpc.RANGE_STREAM, Rpc.OBSERVE, Rpc.WATCH);
 
   private final StoreRun run;
   private final SplittableRandom random;
@@ -59,7 +61,7 @@ public final class AuthWorkload implements Workload, MemberListener {
     this.random = run.random();
     this.policies = new PolicyHistory(run);
     this.oracle = new PermissionOracle(run, policies);
-    this.administrator = new Administrator(run, () -> policies.latest().state());
+    this.administrator = new Administrator(run, () -> policies.latest().state(), this::visitSlowly);
     this.attempts = new Attempts(random, administrator::lease);
     run.cluster().addListener(this);
   }
@@ -104,6 +106,15 @@ public final class AuthWorkload implements Workload, MemberListener {
         && run.phase() == Phase.FAULTS
         && random.nextBoolean()) {
       run.after(0, () -> visit(anyVisitor(), anyMember(), attempts.next()));
+    }
+  }
+
+  /** Opens streams that are still unread when the next change takes effect. */
+  private void visitSlowly() {
+    for (int i = 0; i < 3; i++) {
+      Visitor visitor = new Visitor(anyVisitor().pin(anyMember()), attempts.next(pick(STREAMS)));
+      visitor.start();
+      visitor.call.stopReadingFor(random.nextLong(200 * MILLI));
     }
   }
 

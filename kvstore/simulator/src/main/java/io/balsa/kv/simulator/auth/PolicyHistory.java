@@ -10,8 +10,15 @@ import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.AuthTable;
+import io.balsa.kv.state.history.PublishedState;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -25,6 +32,9 @@ final class PolicyHistory implements MemberListener {
 
   /** The index that each process must reach before it serves clients (decision 34). */
   private final Map<MemberProcess, Long> startIndexes = new HashMap<>();
+
+  /** The last policy whose rows were compared. */
+  private Policy stored = Policy.INITIAL;
 
   PolicyHistory(StoreRun run) {
     this.run = run;
@@ -60,10 +70,30 @@ final class PolicyHistory implements MemberListener {
         });
   }
 
+  /** Reads in an event of its own, because the member's lanes may find a damaged block. */
+  @Override
+  public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
+    if (!stored.equals(latest())) {
+      stored = latest();
+      run.after(0, () -> process.engine().ifPresent(engine -> compareRows(process, engine)));
+    }
+  }
+
+  /** Checks what a restart would load. */
+  private void compareRows(MemberProcess process, Engine engine) {
+    PublishedState published = engine.context().state().retain();
+    try (StoreSnapshot rows = published.snapshot()) {
+      compare(process, AuthTable.load(rows), published.state().applied().index());
+    }
+  }
+
   void compare(MemberProcess process, KvStateMachine state) {
-    long index = state.lastApplied().index();
+    compare(process, state.auth(), state.lastApplied().index());
+  }
+
+  private void compare(MemberProcess process, AuthState auth, long index) {
     run.check(
-        state.auth().toFollowed().equals(at(index).state().toFollowed()),
+        auth.toFollowed().equals(at(index).state().toFollowed()),
         "SameUsers",
         "the users and roles of %s aren't those of its applied index %d",
         process,

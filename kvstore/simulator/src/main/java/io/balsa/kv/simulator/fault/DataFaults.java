@@ -30,6 +30,7 @@ final class DataFaults implements MemberListener {
     this.cluster = run.cluster();
     this.dice = dice;
     run.machines().addListener(this);
+    cluster.ledger().onChange(before -> onMembersChanged());
   }
 
   List<Fault> kinds() {
@@ -39,6 +40,30 @@ final class DataFaults implements MemberListener {
         new Fault("damaged-block", 10, victim -> damage(victim, SimMember::damageStateBlock)),
         new Fault("lost-disk", 15, this::loseDisk),
         new Fault("damaged-copy", 20, this::startDamagedCopy));
+  }
+
+  /** Strikes soon after the cluster has formed, because a repair takes most of the time that the faults last. */
+  void damageEarly(SimMember victim) {
+    boolean isFormed = cluster.running().size() > 2 && victim.isReady();
+    if (!isFormed || !victim.hasFlushedState()) {
+      if (isFormed) {
+        victim.stop(); // This flushes the state.
+      }
+      dice.after(run.electionNanos() / 4, () -> damageEarly(victim));
+    } else if (dice.random().nextBoolean()) {
+      damage(victim, SimMember::damageState);
+    } else {
+      startDamagedCopy(victim);
+    }
+  }
+
+  /** Interrupts repairs when the cluster knows the new id, but the member doesn't have it yet. */
+  private void onMembersChanged() {
+    for (SimMember member : damaged) {
+      if (member.engine().isEmpty() && dice.random().nextInt(4) > 0) {
+        dice.after(0, member::losePower);
+      }
+    }
   }
 
   private boolean tryImpair(SimMember victim) {
@@ -77,16 +102,19 @@ final class DataFaults implements MemberListener {
     victim.wipe();
   }
 
-  /** Someone tries a damaged backup on another host, which reaches the cluster. */
+  /** Someone tries a damaged backup on another host, which reaches the cluster. The original is often down. */
   private void startDamagedCopy(SimMember original) {
-    if (!original.isReady() || copies.size() == 2) {
+    if (!original.isReady() || !original.hasFlushedState() || copies.size() == 2) {
       return;
     }
     SimMember copy = run.machines().create(original.name() + "-copy" + copies.size());
     copies.add(copy);
     copy.copyDiskFrom(original);
-    if (copy.damageState()) {
-      copy.start(List.of("--name=" + original.name(), "--initial-cluster-state=existing"));
+    copy.damageState();
+    copy.start(List.of("--name=" + original.name(), "--initial-cluster-state=existing"));
+    if (dice.random().nextInt(6) > 0) {
+      cluster.startAfter(original, 4 * run.electionNanos() + dice.nanos());
+      original.crash();
     }
   }
 

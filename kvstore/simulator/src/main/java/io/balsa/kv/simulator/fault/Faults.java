@@ -19,8 +19,10 @@ public final class Faults implements Workload, MemberListener {
   private final ProcessFaults processes;
   private final DiskFaults disks;
   private final NetworkFaults links;
+  private final DataFaults data;
   private final List<Fault> enabled;
   private final long pauseNanosMax;
+  private final boolean leavesBehind;
 
   public Faults(StoreRun run) {
     this.run = run;
@@ -28,13 +30,19 @@ public final class Faults implements Workload, MemberListener {
     this.processes = new ProcessFaults(run.cluster(), dice);
     this.disks = new DiskFaults(dice);
     this.links = new NetworkFaults(run, dice);
+    this.data = new DataFaults(run, dice);
     this.enabled =
-        Stream.of(
-                processes.kinds(), disks.kinds(), links.kinds(), new DataFaults(run, dice).kinds())
+        Stream.of(processes.kinds(), disks.kinds(), links.kinds(), data.kinds())
             .flatMap(List::stream)
             .filter(fault -> run.enables(fault.name(), fault.percent()))
             .toList();
     this.pauseNanosMax = run.electionNanos() << dice.random().nextInt(1, 4);
+    this.leavesBehind = run.enables("left-behind", 35);
+  }
+
+  @Override
+  public List<String> flags() {
+    return leavesBehind ? List.of("--snapshot-catchup-entries=0") : List.of();
   }
 
   @Override
@@ -47,7 +55,15 @@ public final class Faults implements Workload, MemberListener {
       run.cluster().history().addListener((revision, events) -> onRevision());
     }
     // Most runs let the cluster form first.
-    dice.after(dice.random().nextLong(4 * run.electionNanos()), this::strikeRepeatedly);
+    long calmNanos = dice.random().nextLong(4 * run.electionNanos());
+    if (run.enables("early-damage", 30) && run.cluster().founders().size() > 1) {
+      data.damageEarly(dice.victim());
+      calmNanos += 4 * run.electionNanos(); // A repair needs a stable leader.
+    } else if (leavesBehind && run.cluster().founders().size() > 1) {
+      dice.after(run.electionNanos(), links::leaveFollowerBehind);
+      calmNanos += 3 * run.electionNanos();
+    }
+    dice.after(calmNanos, this::strikeRepeatedly);
   }
 
   /** Strikes while further writes are likely to be in flight. */

@@ -35,11 +35,37 @@ final class NetworkFaults {
    */
   void deafenFollower() {
     SimMember victim = dice.oneOf(cluster.members());
-    if (cluster.leader().filter(leader -> !leader.equals(victim)).isPresent()) {
+    if (isFollower(victim)) {
       network.cut(
           cluster.members().stream().map(from -> new Link(from.name(), victim.name())).toList(),
           dice.nanos());
     }
+  }
+
+  /** Repeatedly cuts a follower off while the leader compacts its log, so that it restores a snapshot while it serves. */
+  void leaveFollowerBehind() {
+    SimMember victim = dice.oneOf(cluster.members());
+    long electionNanos = dice.run().electionNanos();
+    if (victim.isReady() && isFollower(victim)) {
+      long nanos = dice.random().nextLong(electionNanos, 3 * electionNanos);
+      network.cut(links(LinkSets.Shape.ISOLATED, victim), nanos);
+      dice.after(nanos - electionNanos / 8, this::compactLog);
+      dice.after(nanos + 2 * electionNanos, this::leaveFollowerBehind);
+    } else {
+      dice.after(electionNanos / 4, this::leaveFollowerBehind);
+    }
+  }
+
+  private void compactLog() {
+    var unused =
+        cluster
+            .leader()
+            .flatMap(SimMember::engine)
+            .map(engine -> engine.context().node().takeSnapshot());
+  }
+
+  private boolean isFollower(SimMember member) {
+    return cluster.leader().filter(leader -> !leader.equals(member)).isPresent();
   }
 
   private void cut(LinkSets.Shape shape, SimMember victim) {

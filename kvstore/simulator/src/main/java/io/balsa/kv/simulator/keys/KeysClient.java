@@ -54,7 +54,7 @@ final class KeysClient {
     add(2, this::list);
     add(1, this::readTogether);
     add(1, this::sendUnusual);
-    add(1, then -> fill(random.nextInt(space.keys().size()), 2 + random.nextInt(10), then));
+    add(1, random.nextBoolean() ? this::fillAny : this::writeWhileStreaming);
   }
 
   private void add(int weight, Consumer<Runnable> operation) {
@@ -73,6 +73,10 @@ final class KeysClient {
       }
       operations.get(random.nextInt(operations.size())).accept(() -> perform(count - 1));
     }
+  }
+
+  private void fillAny(Runnable then) {
+    fill(random.nextInt(space.keys().size()), 2 + random.nextInt(10), then);
   }
 
   /** Writes many keys in one revision. */
@@ -148,8 +152,18 @@ final class KeysClient {
     RangeRequest request = range.setSerializable(random.nextInt(3) == 0).build();
     if (random.nextInt(4) > 0) {
       call(Rpc.RANGE, request, then);
-      return;
+    } else {
+      stream(request, then);
     }
+  }
+
+  /** Changes keys between the chunks of a stream. */
+  private void writeWhileStreaming(Runnable then) {
+    stream(KeySpace.ALL.range().build(), () -> {});
+    fillAny(then);
+  }
+
+  private void stream(RangeRequest request, Runnable then) {
     openCalls++;
     SimCall stream =
         client.open(Rpc.RANGE_STREAM, Receiver.of(chunk -> {}, status -> onEnd(status, then)));

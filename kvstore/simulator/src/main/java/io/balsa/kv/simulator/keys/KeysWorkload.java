@@ -1,20 +1,27 @@
 package io.balsa.kv.simulator.keys;
 
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.state.ApplyListener;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** Clients that read, write and compact keys. They act in bursts, so that few calls suffice for many conflicts. */
-public final class KeysWorkload implements Workload {
+public final class KeysWorkload implements Workload, MemberListener {
 
   private static final int BURST_PAUSE_MILLIS_MAX = 600;
 
@@ -23,6 +30,9 @@ public final class KeysWorkload implements Workload {
   private final KeySpace space;
   private final boolean compacts;
   private final List<KeysClient> clients = new ArrayList<>();
+
+  /** The revision at which each member was last seen to lag. */
+  private final Map<SimMember, Long> lagRevisions = new HashMap<>();
 
   public KeysWorkload(StoreRun run) {
     this.run = run;
@@ -54,6 +64,43 @@ public final class KeysWorkload implements Workload {
               run, random.nextBoolean() ? client : client.requireLeader(), space, random));
     }
     grantLease(run.cluster().clients().create("keys"));
+    run.cluster().addListener(this);
+  }
+
+  /** Reads a restored state before further writes evict what the caches hold. */
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    engine
+        .context()
+        .state()
+        .addListener(
+            new ApplyListener() {
+              @Override
+              public void onRestored() {
+
+                run.after(0, () -> listLocally(process.member()));
+              }
+            });
+  }
+
+  /** Fills the caches of a member that may soon need a snapshot. */
+  private void listIfLagging(SimMember member) {
+    Long revision = member.engine().orElseThrow().context().state().events().currentRevision();
+    if (revision < run.cluster().history().revision()
+        && !revision.equals(lagRevisions.put(member, revision))) {
+      listLocally(member);
+    }
+  }
+
+  private void listLocally(SimMember member) {
+    if (member.isReady() && !run.isStopping()) {
+      SimClient client = run.cluster().clients().create("lister").pin(member);
+      client.call(
+          Rpc.RANGE,
+          KeySpace.ALL.range().setSerializable(true).build(),
+          Duration.ofSeconds(1),
+          reply -> {});
+    }
   }
 
   private void grantLease(SimClient client) {
@@ -89,6 +136,7 @@ public final class KeysWorkload implements Workload {
           random.nextInt(5_000) * World.MICRO,
           () -> client.perform(random.nextInt(client.isIdle() ? 6 : 2)));
     }
+    run.cluster().running().forEach(this::listIfLagging);
     if (compacts && random.nextInt(3) == 0) {
       run.after(random.nextInt(20) * World.MILLI, clients.get(0)::compact);
     }

@@ -8,13 +8,18 @@ import com.google.protobuf.Message;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
+import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.simulator.client.Receiver;
+import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.run.StoreRun;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -33,6 +38,7 @@ final class LeaseClient {
   private final LeaseLedger ledger;
   private final Stalls stalls;
   private final KeepAlive keepAlive;
+  private final List<SimCall> singleRenewals = new ArrayList<>();
   private long current = Long.MIN_VALUE;
 
   LeaseClient(StoreRun run, SimClient client, LeaseLedger ledger, Stalls stalls) {
@@ -45,7 +51,7 @@ final class LeaseClient {
   }
 
   boolean hasEnded() {
-    return keepAlive.hasEnded();
+    return keepAlive.hasEnded() && singleRenewals.stream().noneMatch(SimCall::isOpen);
   }
 
   /** Acts now, and again after each pause until the run stops. */
@@ -73,18 +79,34 @@ final class LeaseClient {
     Optional<Incarnation> lease = ledger.find(id);
     if (lease.isPresent() && random.nextInt(3) > 0) {
       long nanos = lease.get().promisedNanos - run.now() + random.nextInt(-60, 100) * MILLI;
-      run.after(
-          Math.max(0, nanos),
-          () -> {
-            if (!run.isStopping()) {
-              stalls.strike(60);
-              use(id);
-              if (random.nextBoolean()) {
-                revoke(id);
-              }
-            }
-          });
+      run.after(Math.max(0, nanos), () -> raceWithExpiry(id));
     }
+  }
+
+  private void raceWithExpiry(long id) {
+    if (run.isStopping()) {
+      return;
+    }
+    stalls.strike(30);
+    stalls.delayCommits(50);
+    if (random.nextBoolean()) {
+      use(id);
+    } else {
+      renewOnce(id);
+    }
+    if (random.nextBoolean()) {
+      revoke(id);
+    } else {
+      run.after(random.nextInt(400) * MILLI, () -> grant(id));
+    }
+  }
+
+  /** Like etcd's {@code KeepAliveOnce}. The call has no deadline, so the member must end it. */
+  private void renewOnce(long id) {
+    SimCall call = client.open(Rpc.LEASE_KEEP_ALIVE, Receiver.of(response -> {}, status -> {}));
+    call.send(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    call.halfClose();
+    singleRenewals.add(call);
   }
 
   private void use(long id) {

@@ -25,16 +25,41 @@ public final class Stalls {
 
   /** Stalls a member, usually the leader, in this percentage of the calls. */
   public void strike(int percent) {
-    if (isEnabled && run.phase() == Phase.FAULTS && random.nextInt(100) < percent) {
+    if (strikes(percent)) {
       List<SimMember> members = run.cluster().members();
       Optional<SimMember> victim =
           random.nextInt(3) > 0
               ? run.cluster().leader()
               : Optional.of(members.get(random.nextInt(members.size())));
-      String lane = lanes.get(random.nextInt(lanes.size()));
-      victim
-          .flatMap(SimMember::process)
-          .ifPresent(process -> process.runtime().stall(lane, random.nextInt(100, 700) * MILLI));
+      victim.ifPresent(this::stall);
     }
+  }
+
+  /** Stalls this member in this percentage of the calls. */
+  public void strike(SimMember victim, int percent) {
+    if (strikes(percent)) {
+      stall(victim);
+    }
+  }
+
+  /** Stalls all logs in this percentage of the calls, so that the leader decides while earlier commands are uncommitted. */
+  void delayCommits(int percent) {
+    if (strikes(percent)) {
+      run.cluster().members().forEach(member -> stall(member, "balsa-log"));
+    }
+  }
+
+  private boolean strikes(int percent) {
+    return isEnabled && run.phase() == Phase.FAULTS && random.nextInt(100) < percent;
+  }
+
+  private void stall(SimMember victim) {
+    stall(victim, lanes.get(random.nextInt(lanes.size())));
+  }
+
+  private void stall(SimMember victim, String lane) {
+    victim
+        .process()
+        .ifPresent(process -> process.runtime().stall(lane, random.nextInt(100, 700) * MILLI));
   }
 }

@@ -7,6 +7,7 @@ import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.election.LeaderResponse;
+import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.Clients;
 import io.balsa.kv.simulator.client.Receiver;
 import io.balsa.kv.simulator.client.SimCall;
@@ -25,7 +26,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /** Clients that contend for locks or leadership, and clients that observe them. Both services use the same queues. */
-public final class LockWorkload implements Workload {
+public final class LockWorkload implements Workload, CallOracle {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final ByteString NAME = Queues.PREFIX.concat(ByteString.copyFromUtf8("a"));
 
@@ -33,6 +34,7 @@ public final class LockWorkload implements Workload {
   private final SplittableRandom random;
   private final Queues queues;
   private final LeaseLedger leases;
+  private final Stalls watchStalls;
   private final List<Contender> contenders = new ArrayList<>();
   private @Nullable SimCall observation;
 
@@ -41,6 +43,7 @@ public final class LockWorkload implements Workload {
     this.random = run.world().random("locks");
     this.queues = new Queues(run.cluster().history());
     this.leases = LeaseOracle.of(run).ledger();
+    this.watchStalls = new Stalls(run, "watch-hub");
   }
 
   @Override
@@ -50,6 +53,7 @@ public final class LockWorkload implements Workload {
     ElectionOracle elections = new ElectionOracle(run, queues);
     clients.observe(locks);
     clients.observe(elections);
+    clients.observe(this);
     queues.history().addListener((revision, events) -> events.forEach(locks::onEvent));
     run.every(100 * MILLI, elections::checkObservers);
 
@@ -62,6 +66,14 @@ public final class LockWorkload implements Workload {
     }
     SimClient observer = clients.create("observer");
     run.every(500 * MILLI, () -> observe(observer));
+  }
+
+  /** Lets the queue change between a call's read and the start of its watch. */
+  @Override
+  public void onStart(SimCall call) {
+    if (call.rpc() == Rpc.LOCK || call.rpc() == Rpc.CAMPAIGN || call.rpc() == Rpc.OBSERVE) {
+      watchStalls.strike(call.member(), 40);
+    }
   }
 
   private void observe(SimClient client) {

@@ -13,14 +13,12 @@ import io.balsa.kv.simulator.run.StoreRun;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Checks that the members' reports agree: on the leader of each term, and on the checksum of each revision. */
+/** Checks that the members agree on the leader of each term, and that their checksums are those of the history. */
 final class StatusOracle implements CallOracle {
-  private record Revisions(long compacted, long hashed) {}
 
   private record Term(long cluster, long term) {}
 
   private final StoreRun run;
-  private final Map<Revisions, Integer> hashes = new HashMap<>();
   private final Map<Term, Long> leaders = new HashMap<>();
 
   StatusOracle(StoreRun run) {
@@ -56,17 +54,15 @@ final class StatusOracle implements CallOracle {
         .history()
         .range(RestoredState.ALL, RestoredState.ALL, hash.getHashRevision())
         .isEmpty()) {
-      Revisions revisions = new Revisions(hash.getCompactRevision(), hash.getHashRevision());
-      Integer first = hashes.putIfAbsent(revisions, hash.getHash());
-      if (first != null) {
-        run.reach("checksums compared");
-        run.check(
-            first == hash.getHash(),
-            "EqualHashes",
-            "%s has another checksum of %s",
-            call,
-            revisions);
-      }
+      run.reach("checksums compared");
+      run.check(
+          hash.getHash()
+              == HashModel.of(
+                  run.cluster().history(), hash.getCompactRevision(), hash.getHashRevision()),
+          "EqualHashes",
+          "%s has a wrong checksum: %s",
+          call,
+          hash);
     }
   }
 

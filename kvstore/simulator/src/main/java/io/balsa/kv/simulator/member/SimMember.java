@@ -143,6 +143,10 @@ public final class SimMember {
     return disk.flipBit(file -> logDir.equals(file.getParent())).isPresent();
   }
 
+  public boolean hasFlushedState() {
+    return disk.files().exists(STATE_DIR.resolve(HeapStore.FILE));
+  }
+
   /** Damages the flushed state of a stopped member, which its next start detects. Returns false if there is none. */
   @CanIgnoreReturnValue
   public boolean damageState() {
@@ -152,7 +156,7 @@ public final class SimMember {
   /** Damages the state of a stopped member so that only some reads fail. Returns false if there is no state. */
   @CanIgnoreReturnValue
   public boolean damageStateBlock() {
-    boolean hasState = disk.files().exists(STATE_DIR.resolve(HeapStore.FILE));
+    boolean hasState = hasFlushedState();
     if (hasState) {
       disk.files().replace(SimEnvironment.BAD_BLOCK, new byte[0]);
     }

@@ -140,7 +140,7 @@ public final class GreedyWorkload implements Workload {
     call.halfClose();
     call.stopReadingFor(random.nextLong(2 * SECOND));
     if (rpc == Rpc.WATCH || random.nextInt(3) == 0) {
-      run.after(random.nextLong(2 * SECOND), call::cancel);
+      run.after(random.nextLong((2 * SECOND) >> random.nextInt(5)), call::cancel);
     }
   }
 

@@ -32,6 +32,8 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
   private final Set<Long> revokedIds = new HashSet<>();
   private boolean isPromotionRequested;
   private boolean isPromoted;
+  private long appliedIndex;
+  private long authRevision;
 
   StandbyOracle(StoreRun run, Source source, LeaseOracle leases) {
     this.run = run;
@@ -81,12 +83,21 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
 
   @Override
   public void onApplied(MemberProcess process, List<Entry> commands, EntryId through) {
-    if (!isPromoted) {
-      process
-          .engine()
-          .map(engine -> engine.context().state())
-          .filter(state -> !state.alarms().isStandby())
-          .ifPresent(this::onPromoted);
+    if (isPromoted || process.engine().isEmpty()) {
+      return;
+    }
+    KvStateMachine state = process.engine().orElseThrow().context().state();
+    if (through.index() > appliedIndex) {
+      run.check(
+          state.auth().revision() >= authRevision,
+          FOLLOWS,
+          "%s returns to older users and roles",
+          process);
+      appliedIndex = through.index();
+      authRevision = state.auth().revision();
+    }
+    if (!state.alarms().isStandby()) {
+      onPromoted(state);
     }
   }
 

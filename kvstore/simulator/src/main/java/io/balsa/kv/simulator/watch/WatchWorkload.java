@@ -4,6 +4,7 @@ import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
+import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.Receiver;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
@@ -19,7 +20,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** Clients that create and cancel watches with all options, request progress, and read slowly. See {@link WatchOracle}. */
-public final class WatchWorkload implements Workload, MemberListener {
+public final class WatchWorkload implements Workload, MemberListener, CallOracle {
 
   private final StoreRun run;
   private final SplittableRandom random;
@@ -50,6 +51,7 @@ public final class WatchWorkload implements Workload, MemberListener {
         .addListener((revision, events) -> run.after(World.MICRO << random.nextInt(13), this::act));
     run.every(World.SECOND / 2, this::act);
     run.cluster().addListener(this);
+    run.cluster().clients().observe(this);
   }
 
   /** Opens a watch that stays with its member through partitions and snapshots, and never wakes the hub with a request. */
@@ -60,6 +62,22 @@ public final class WatchWorkload implements Workload, MemberListener {
       SimCall stream = client.open(Rpc.WATCH, Receiver.of(response -> {}, status -> {}));
       stream.send(WatchRequest.newBuilder().setCreateRequest(KeySpan.ALL.watch()).build());
       stream.halfClose();
+    }
+  }
+
+  /** Lets a compaction overtake a slow watch that is reading the history. */
+  @Override
+  public void onStart(SimCall call) {
+    if (call.rpc() == Rpc.COMPACT && random.nextInt(3) == 0 && !run.isStopping()) {
+      long oldest = Math.max(1, run.cluster().history().compacted());
+      SimClient client = run.cluster().clients().create("laggard").pin(call.member());
+      SimCall stream = client.open(Rpc.WATCH, Receiver.of(response -> {}, status -> {}));
+      stream.send(
+          WatchRequest.newBuilder()
+              .setCreateRequest(KeySpan.ALL.watch().setStartRevision(oldest))
+              .build());
+      stream.stopReadingFor(50 * World.MILLI);
+      run.after(100 * World.MILLI, stream::cancel);
     }
   }
 
