@@ -1,7 +1,9 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Participation;
 import io.balsa.raft.protocol.ApplyRange;
 import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.protocol.CoreStatus;
@@ -34,6 +36,7 @@ final class ObservedCore implements CoreObserver {
 
   private @Nullable CoreEvents events;
   private long acceptedThrough;
+  private boolean wasCalledLearner;
 
   ObservedCore(Incarnation life) {
     this.life = life;
@@ -90,8 +93,8 @@ final class ObservedCore implements CoreObserver {
       undecidedReads.put(read.readId(), invariants.committed().lastIndex());
     } else if (input instanceof Input.Persisted persisted) {
       node.log().onReported(persisted.persistId());
-    } else if (input instanceof Input.Received received && simulation.swarm().leases()) {
-      simulation.leases().onReceived(node.id(), received.message());
+    } else if (input instanceof Input.Received received) {
+      onReceived(received.message());
     }
     appends.onInput(input);
     Objects.requireNonNull(events).onInput(input);
@@ -119,7 +122,26 @@ final class ObservedCore implements CoreObserver {
     ready.apply().ifPresent(this::checkApplied);
     ready.compact().ifPresent(node.cache()::compact);
     checkDecisions(ready);
+    checkRefusal(before.participation(), status.participation());
     Objects.requireNonNull(events).onReady(before, ready);
+  }
+
+  private void onReceived(Message message) {
+    wasCalledLearner |=
+        message instanceof Message.HeartbeatRequest heartbeat
+            && heartbeat.learnerSince().isPresent();
+    if (simulation.swarm().leases()) {
+      simulation.leases().onReceived(node.id(), message);
+    }
+  }
+
+  /** A voter that has lost its disk reports that it needs an operator, until a leader treats it as a learner. */
+  private void checkRefusal(Participation before, Participation after) {
+    if (before == Participation.REFUSED && after != before && !wasCalledLearner) {
+      throw new PropertyViolation(
+          "RefusalLasts",
+          node.id() + " becomes " + after + ", but no leader has made it a learner");
+    }
   }
 
   private void checkApplied(ApplyRange range) {

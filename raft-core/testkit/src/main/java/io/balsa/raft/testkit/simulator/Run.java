@@ -337,21 +337,12 @@ final class Run<S extends StateMachine<?>> {
     return !isRemoved || !canAsk;
   }
 
-  /** Returns whether the node is a blank voter that needs an operator, but doesn't say so despite a leader's heartbeats. */
-  private boolean hidesLostDisk(SimNode<S> node) {
-    return node.status().participation() == Participation.BLANK
-        && !simulation.swarm().majorityStarts
-        && simulation.membership().membership().isVoter(node.id())
-        && members().stream().noneMatch(member -> member.status().quiescent());
-  }
-
   private boolean hasConverged() {
     long last = simulation.invariants().committed().lastIndex();
     return sessions.map(SessionClients::isIdle).orElse(true)
         && simulation.nodes().stream().allMatch(node -> node.isRunning() && node.isSettled())
         && !simulation.membership().membership().isJoint()
         && simulation.nodes().stream().allMatch(this::knowsIfRemoved)
-        && simulation.nodes().stream().noneMatch(this::hidesLostDisk)
         && members().stream().anyMatch(SimNode::isLeader)
         && members().stream()
             .allMatch(
