@@ -107,8 +107,11 @@ final class PermissionOracle implements CallOracle {
   @Override
   public void onMemberEnd(SimCall call, CallStatus status) {
     Visit visit = visits.remove(call);
+    Token token = tokens.get(call.token());
     if (visit != null && visit.arrival != null) {
       visit.onEnd(status);
+    } else if (visit == null && token != null) {
+      call.member().process().ifPresent(token::onUse);
     }
   }
 

@@ -90,6 +90,11 @@ final class Token {
     return () -> isExpired;
   }
 
+  /** Reports an unchecked call, which may have extended the token's life. */
+  void onUse(MemberProcess process) {
+    sessions.onUse(process);
+  }
+
   /** Reports that the member won't look the token up again for this call. Idempotent. */
   void onLastUse(SimCall call, MemberProcess process) {
     if (sessions.openCalls.removeIf(call::equals)) {

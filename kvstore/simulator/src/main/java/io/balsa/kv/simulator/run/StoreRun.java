@@ -64,6 +64,8 @@ public final class StoreRun {
     // Many short runs find more than a few long ones, but some rules only apply after seconds.
     world.sleep(scope.faults().toNanos() >> world.random("duration").nextInt(1, 4));
     cluster.clients().heal();
+    // Healthy TCP keeps the order. A leader takes an overtaken proposal for a duplicate.
+    machines.network().stopReordering();
     recoverIn(Phase.MAJORITY);
     recoverIn(Phase.HEALED);
     enter(Phase.SETTLING);

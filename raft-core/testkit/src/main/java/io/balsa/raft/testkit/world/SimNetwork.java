@@ -66,6 +66,7 @@ public final class SimNetwork {
   private final Quality quality;
   private final Map<String, Map<String, LinkState>> links = new HashMap<>();
   private boolean isCalm = true;
+  private boolean reorders;
   private long lossUntil;
   private double loss;
   private long emptyAt;
@@ -74,6 +75,7 @@ public final class SimNetwork {
   public SimNetwork(World world, Quality quality) {
     this.world = world;
     this.quality = quality;
+    this.reorders = quality.reorders();
     this.random = world.random("network");
   }
 
@@ -96,6 +98,14 @@ public final class SimNetwork {
 
   public boolean isCalm() {
     return isCalm;
+  }
+
+  /** Delivers the further packets of each link in their order. They don't wait for those in flight. */
+  public void stopReordering() {
+    if (reorders) {
+      reorders = false;
+      links.values().forEach(states -> states.values().forEach(link -> link.lastArrival = 0));
+    }
   }
 
   /** Silently loses all packets on the links, and half of those in flight. */
@@ -211,7 +221,7 @@ public final class SimNetwork {
 
   private void deliver(LinkState link, long transitNanos, Runnable arrival) {
     long at = world.now() + transitNanos + delay();
-    if (at <= link.lastArrival && !quality.reorders()) {
+    if (at <= link.lastArrival && !reorders) {
       at = link.lastArrival + 1;
     } else if (at < link.lastArrival) {
       world.reached("REORDERED");
