@@ -120,7 +120,7 @@ final class LeaderObserver {
     @Nullable WatchCreateRequest request;
     @Nullable WatchStream stream;
 
-    /** Whether the watch has ended. Further events are ignored, because the next read or watch covers them. */
+    /** Whether the watch has ended. Further responses are ignored, because the next read or watch covers them. */
     private boolean hasEnded;
 
     /** Handles an event. Returns the next step, or null to continue watching. */
@@ -142,6 +142,9 @@ final class LeaderObserver {
 
     @Override
     public final void send(WatchResponse response) {
+      if (hasEnded) {
+        return;
+      }
       if (KeyDeletionWaiter.isRefusal(response)) {
         end(() -> call.fail(KvError.TOO_MANY_REQUESTS.exception()));
       } else if (response.getCanceled()) {

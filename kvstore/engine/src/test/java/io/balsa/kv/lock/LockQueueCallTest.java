@@ -18,6 +18,7 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.ClientMemory;
@@ -32,6 +33,7 @@ import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.watch.WatchConfig;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -294,6 +296,37 @@ final class LockQueueCallTest {
     propose(KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(5)));
     KeyDeletionWaiter waiter = KeyDeletionWaiter.start(hub, List.of(key), 2);
     assertThat(waiter.deletion().get(20, TimeUnit.SECONDS)).isNull();
+  }
+
+  @Test
+  void slowObserverIgnoresTheCompactionOfAWatchThatHasEnded() throws Exception {
+    LockTicket first = resultOf(call(newLease())).ticket();
+    ManualRuntime manual = new ManualRuntime(1);
+    WatchHub lagging = new WatchHub(state.events(), WatchConfig.DEFAULT, kv::headerAt, manual);
+    ScriptedClient observer =
+        new ScriptedClient(
+            TestMember.serving(new ElectionService(kv, lagging)::serve), Rpc.OBSERVE);
+    observer.sendOnly(LeaderRequest.newBuilder().setName(queue.name()).build());
+    await(() -> observer.sent.size() == 1);
+    awaitReads();
+    manual.runDueTasks();
+
+    // The hub buffers the deletion, and then the cancellation of the same watch.
+    resultOf(queue.release(first));
+    lagging.onRestored();
+    manual.runDueTasks();
+    resultOf(call(newLease()));
+    propose(KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(queue.name())));
+    propose(KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(5)));
+    lagging.onRestored();
+    manual.runDueTasks();
+
+    observer.ready = true;
+    observer.events.onReady();
+    // On the only read thread, so that no read uses the manual runtime at the same time.
+    resultOf(kv.readApplied(view -> manual.runUntil(() -> false, Duration.ofMillis(1))));
+    awaitReads();
+    assertThat(observer.sent).as("one response for each leader").hasSize(2);
   }
 
   @Test
