@@ -41,6 +41,7 @@ public final class RaftHost implements AutoCloseable {
    * @param initialVoters the voters of a new group; see {@link RaftNode.Builder#initialVoters}. They don't include this
    *     host if it joins an existing group
    * @throws io.balsa.raft.model.StorageException if the group can't be recovered; the group then isn't started
+   * @throws io.balsa.raft.model.NodeStoppedException if the host has stopped
    */
   public <R> RaftNode<R> openGroup(
       GroupId group, StateMachine<R> stateMachine, Collection<NodeId> initialVoters) {
@@ -53,6 +54,7 @@ public final class RaftHost implements AutoCloseable {
    * @param initial the membership of a new group, with witnesses or election priorities. Start every initial voter with
    *     the same membership
    * @throws io.balsa.raft.model.StorageException if the group can't be recovered; the group then isn't started
+   * @throws io.balsa.raft.model.NodeStoppedException if the host has stopped
    */
   public <R> RaftNode<R> openGroup(
       GroupId group, StateMachine<R> stateMachine, Membership initial) {
@@ -78,6 +80,7 @@ public final class RaftHost implements AutoCloseable {
    * @param initial the membership of a new group, which must list this host as a witness, or {@link Membership#NONE} if
    *     this host joins an existing group
    * @throws io.balsa.raft.model.StorageException if the group can't be recovered; the group then isn't started
+   * @throws io.balsa.raft.model.NodeStoppedException if the host has stopped
    */
   public RaftWitness openWitness(GroupId group, Membership initial) {
     return new RaftWitness(openGroup(group, new WitnessState(), initial));

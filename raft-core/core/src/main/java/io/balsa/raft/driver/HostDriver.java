@@ -182,7 +182,11 @@ public final class HostDriver implements AutoCloseable {
     checkNotOwnThread();
     GroupDriver<R> opened;
     synchronized (openLock) {
-      opened = new GroupStartup<>(this, context, group, stateMachine).open(initial, groups);
+      try {
+        opened = new GroupStartup<>(this, context, group, stateMachine).open(initial, groups);
+      } catch (StorageException e) {
+        throw stopReason.get() == null ? e : stopReason(); // A stopped host has closed its stores.
+      }
     }
     NodeStoppedException reason = stopReason.get();
     if (reason != null) {

@@ -137,11 +137,12 @@ final class SnapshotReceiver {
   private @Nullable Incoming transferFor(
       NodeId from, InstallSnapshotRequest request, long coreTerm) {
     Incoming active = current;
-    if (active != null && active.id == request.transferId() && active.from.equals(from)) {
-      return active;
-    }
-    if (active != null && active.from.equals(from) && request.transferId() < active.id) {
-      return null; // a delayed chunk of an aborted transfer
+    if (active != null && active.from.equals(from) && request.term() <= active.term) {
+      if (request.term() < active.term || request.transferId() < active.id) {
+        return null; // a delayed chunk of an aborted transfer
+      } else if (request.transferId() == active.id) {
+        return active;
+      }
     }
     if (request.offset() != 0 || request.term() < coreTerm) {
       // The start of the transfer is missing, for example after a restart of this node, or the

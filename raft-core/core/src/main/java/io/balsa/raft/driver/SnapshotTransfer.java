@@ -153,7 +153,7 @@ final class SnapshotTransfer {
 
   /** Processes a response of the peer. Called only on the event loop. */
   synchronized void onResponse(InstallSnapshotResponse response) {
-    if (response.transferId() != id) {
+    if (response.term() != term || response.transferId() != id) {
       return;
     }
     if (response.nextOffset() < 0) {

@@ -236,7 +236,8 @@ public sealed interface Message {
    *
    * @param term the term in which the sender, as the leader, started the transfer. All entries that the snapshot covers
    *     were committed in this term or earlier. The sender may no longer be the leader
-   * @param transferId an id that the sender never reuses, even if it sends the same snapshot again
+   * @param transferId increases with each transfer of a term. A sender that has lost its disk reuses the ids of earlier
+   *     terms, so only both together identify a transfer
    */
   record InstallSnapshotRequest(
       long term, SnapshotMeta meta, long transferId, long offset, Bytes chunk, boolean last)

@@ -35,6 +35,8 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
   @Override
   StateMachine<Long> recover() {
     ledger = isDurable ? new Ledger.Durable(this) : new Ledger(this, Ledger.State.EMPTY);
+    // A flush may have included a part of a batch that never ended.
+    appliedIndexMax = Math.max(appliedIndexMax, appliedIndex());
     return ledger;
   }
 

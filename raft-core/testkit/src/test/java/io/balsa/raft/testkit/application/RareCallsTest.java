@@ -1,11 +1,13 @@
 package io.balsa.raft.testkit.application;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
@@ -18,6 +20,7 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -27,9 +30,11 @@ import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
+import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.balsa.raft.testkit.simulator.RegisterMap;
 import java.io.DataInputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +44,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combinations of calls at which the library has failed under the simulated application. */
 @Timeout(60)
@@ -136,7 +143,7 @@ final class RareCallsTest {
     Peer leader = new Peer(C);
     former.send(probe(term));
     for (int second = 0; second < 13; second++) {
-      former.send(chunk(a, term, 100, 0));
+      former.send(chunk(a, term, 1, 100, 0));
       leader.send(probe(term + 1));
       runtime.advance(Duration.ofSeconds(1));
     }
@@ -149,16 +156,49 @@ final class RareCallsTest {
         .endsWith(0L);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {7, 8})
+  void leaderThatHasLostItsDiskMayReuseTheIdsOfItsTransfers(long oldId) {
+    RaftNode<?> a = open(A, new RegisterMap(), A);
+    a.awaitLeader(MINUTE);
+    long term = a.status().term() + 1;
+    Peer leader = new Peer(B);
+    leader.send(probe(term));
+    leader.send(chunk(a, term, oldId, 100, 0), chunk(a, term, oldId, 100, 8));
+
+    leader.send(probe(term + 1));
+    leader.send(chunk(a, term + 1, 7, 200, 0));
+
+    assertThat(leader.received(Message.InstallSnapshotResponse.class))
+        .endsWith(new Message.InstallSnapshotResponse(term + 1, 7, 8));
+  }
+
+  @Test
+  void stoppedHostReportsItsEndInsteadOfAClosedLog() {
+    RaftHost host =
+        RaftHost.builder(A)
+            .runtime(runtime)
+            .transport(network.transport(A))
+            .logStore(FileLogStore.on(new MemoryDisk(), Path.of("/log"), 4096))
+            .snapshotStore(new MemorySnapshotStore())
+            .start();
+
+    host.close();
+
+    assertThatThrownBy(() -> host.openGroup(GroupId.DEFAULT, new RegisterMap(), List.of(A)))
+        .isInstanceOf(NodeStoppedException.class);
+  }
+
   /** Returns an append that lies beyond the receiver's log. */
   private static Message probe(long term) {
     return new Message.AppendRequest(term, new EntryId(1, 100), List.of(), 0);
   }
 
-  private static Message chunk(RaftNode<?> a, long term, long lastIndex, long offset) {
+  private static Message chunk(RaftNode<?> a, long term, long id, long lastIndex, long offset) {
     SnapshotMeta meta =
         new SnapshotMeta(
             new EntryId(1, lastIndex), new MembershipEntry(EntryId.ZERO, a.status().membership()));
-    return new Message.InstallSnapshotRequest(term, meta, 1, offset, Bytes.ofLong(1), false);
+    return new Message.InstallSnapshotRequest(term, meta, id, offset, Bytes.ofLong(1), false);
   }
 
   /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
@@ -166,7 +206,7 @@ final class RareCallsTest {
     Peer peer = new Peer(B);
     peer.send(
         LongStream.of(offsets)
-            .mapToObj(offset -> chunk(a, a.status().term(), 1, offset))
+            .mapToObj(offset -> chunk(a, a.status().term(), 1, 1, offset))
             .toArray(Message[]::new));
     return peer.received(Message.InstallSnapshotResponse.class)
         .map(Message.InstallSnapshotResponse::nextOffset)
