@@ -915,6 +915,17 @@
       </build>
     </profile>
 
+    <!-- The formatter that runs on JDK 17 doesn't run on JDK 25, and another version could format differently. -->
+    <profile>
+      <id>no-formatter</id>
+      <activation>
+        <jdk>[25,)</jdk>
+      </activation>
+      <properties>
+        <spotless.skip>true</spotless.skip>
+      </properties>
+    </profile>
+
     <!-- Error Prone and NullAway: their newest releases that run on JDK 17 don't promise to run on every later JDK. -->
     <profile>
       <id>error-prone</id>
