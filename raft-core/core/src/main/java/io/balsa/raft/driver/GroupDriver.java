@@ -348,6 +348,10 @@ public final class GroupDriver<R> {
     awaitQuietly(host().writer().barrier());
     awaitQuietly(context.applyQueue().call(() -> true));
     awaitQuietly(completions.barrier());
+    if (host().applyThreads().isStopped()) {
+      awaitQuietly(
+          host().applyThreads().stop()); // The barriers were discarded, but a task may still run.
+    }
     awaitQuietly(executors().shutdown());
     stopped.onClosed();
     driver.removeGroup(this);
