@@ -109,7 +109,12 @@ public final class PrefixWorkload implements Workload {
   @Override
   public void check() {
     run.served(client, Rpc.DELETE_RANGE, KeySpan.ofPrefix(PREFIX).delete().build());
-    run.served(client, Rpc.PUT, put(0, QUOTA_BYTES - 100));
+    PutRequest large = put(0, QUOTA_BYTES - 100);
+    if (!run.served(client, Rpc.PUT, large, KvError.PREFIX_QUOTA_EXCEEDED).isOk()) {
+      // After a deletion that exceeds a batch, members measure their prefixes in the background.
+      run.awaitNone(this::unsettled);
+      run.served(client, Rpc.PUT, large);
+    }
     run.awaitNone(this::unsettled);
     client.moveOn();
     boolean isExceeded =
