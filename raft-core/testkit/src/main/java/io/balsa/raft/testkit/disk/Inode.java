@@ -12,7 +12,10 @@ import java.util.SplittableRandom;
 final class Inode {
   private static final int SECTOR_BYTES = 512;
 
+  /** Only the first {@link #size} bytes belong to the file. The rest is zero, and leaves room for appends. */
   private byte[] cache;
+
+  private int size;
   private byte[] durable;
 
   /** The writes since the last flush, in order. {@code size} is the file's size after the write. */
@@ -22,29 +25,31 @@ final class Inode {
 
   Inode(byte[] content) {
     cache = content.clone();
+    size = content.length;
     durable = content.clone();
   }
 
   synchronized Inode copy() {
     Inode copy = new Inode(durable);
-    copy.cache = cache.clone();
+    copy.cache = content();
+    copy.size = size;
     copy.pending.addAll(pending);
     return copy;
   }
 
   synchronized byte[] content() {
-    return cache.clone();
+    return Arrays.copyOf(cache, size);
   }
 
   synchronized int size() {
-    return cache.length;
+    return size;
   }
 
   synchronized int read(ByteBuffer into, long offset) {
-    if (offset >= cache.length) {
+    if (offset >= size) {
       return -1;
     }
-    int count = (int) Math.min(into.remaining(), cache.length - offset);
+    int count = (int) Math.min(into.remaining(), size - offset);
     into.put(cache, (int) offset, count);
     return count;
   }
@@ -54,15 +59,16 @@ final class Inode {
     from.get(bytes);
     int end = Math.toIntExact(offset + bytes.length);
     if (end > cache.length) {
-      cache = Arrays.copyOf(cache, end);
+      cache = Arrays.copyOf(cache, Math.max(end, 2 * size));
     }
+    size = Math.max(size, end);
     System.arraycopy(bytes, 0, cache, (int) offset, bytes.length);
-    pending.add(new Write(offset, bytes, cache.length));
+    pending.add(new Write(offset, bytes, size));
   }
 
   /** Flips a bit before the trailing zeros, and returns whether there is one. */
   synchronized boolean flipBit(SplittableRandom random) {
-    int used = Math.min(cache.length, durable.length);
+    int used = Math.min(size, durable.length);
     while (used > 0 && cache[used - 1] == 0) {
       used--;
     }
@@ -77,6 +83,7 @@ final class Inode {
 
   synchronized void truncate() {
     cache = new byte[0];
+    size = 0;
     pending.add(new Write(0, new byte[0], 0));
   }
 
@@ -85,10 +92,14 @@ final class Inode {
    * in the cache, but never becomes durable.
    */
   synchronized void force() {
+    int durableSize = durable.length; // The array grows to its final size at once.
     for (Write write : pending) {
-      if (write.size() != durable.length) {
+      if (write.size() < durableSize) {
         durable = Arrays.copyOf(durable, write.size());
+      } else if (write.size() > durable.length) {
+        durable = Arrays.copyOf(durable, Math.max(write.size(), size));
       }
+      durableSize = write.size();
       System.arraycopy(write.bytes(), 0, durable, (int) write.offset(), write.bytes().length);
     }
     pending.clear();
