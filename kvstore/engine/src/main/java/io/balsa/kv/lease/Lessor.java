@@ -432,7 +432,8 @@ public final class Lessor implements ApplyListener {
       proposeExpiredBatch(queue);
     } else {
       LOG.info(
-          "failed to revoke expired leases, retrying: {}", outcome == null ? failure : outcome);
+          "failed to revoke expired leases, retrying: {}",
+          String.valueOf(outcome == null ? failure : outcome));
     }
   }
 

@@ -146,6 +146,10 @@ final class Acceptor {
     return Optional.of(peer.counters());
   }
 
+  boolean receivesMessagesFrom(NodeId node) {
+    return admitted.containsKey(new Caller(node, ConnectionPurpose.MESSAGES));
+  }
+
   void left(Caller caller, Channel channel) {
     admitted.remove(caller, channel);
   }

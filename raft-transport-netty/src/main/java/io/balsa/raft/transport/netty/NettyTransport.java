@@ -182,10 +182,12 @@ public final class NettyTransport implements Transport {
    */
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
+    if (peer.equals(settings.config().self())) {
+      setOwnEndpoint(peer, endpoint);
+      return;
+    }
     try {
-      if (!peer.equals(settings.config().self())) {
-        connect(peer, endpoint);
-      }
+      connect(peer, endpoint);
       settings.endpoints().put(peer, endpoint);
     } catch (IllegalArgumentException e) {
       log.error(
@@ -193,6 +195,20 @@ public final class NettyTransport implements Transport {
           settings.config().self(),
           peer,
           e.getMessage());
+    }
+  }
+
+  /** A peer that has missed the change can learn it only from a handshake, so those that don't reach this host get another. */
+  private void setOwnEndpoint(NodeId self, String endpoint) {
+    String before = settings.endpoints().get(self);
+    settings.endpoints().put(self, endpoint);
+    if (!before.isEmpty() && !before.equals(endpoint)) {
+      peers.forEach(
+          (id, peer) -> {
+            if (!acceptor.receivesMessagesFrom(id)) {
+              peer.repeatHandshake();
+            }
+          });
     }
   }
 

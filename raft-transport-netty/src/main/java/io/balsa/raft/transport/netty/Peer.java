@@ -85,6 +85,10 @@ final class Peer {
     messages.reopenWhenLost(false);
   }
 
+  void repeatHandshake() {
+    messages.disconnect();
+  }
+
   void retryNow() {
     messages.retryNow();
     bulk.retryNow();

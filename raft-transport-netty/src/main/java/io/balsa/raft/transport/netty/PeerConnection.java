@@ -197,6 +197,11 @@ final class PeerConnection {
         });
   }
 
+  /** Ends the current connection or attempt as if it were lost. Thread-safe. */
+  void disconnect() {
+    runOnLoop(() -> Optional.ofNullable(channel).ifPresent(ConnectionPipeline::close));
+  }
+
   void suggest(String claimed) {
     runOnLoop(() -> suggested = claimed);
   }

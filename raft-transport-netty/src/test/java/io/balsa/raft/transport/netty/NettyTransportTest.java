@@ -112,6 +112,21 @@ final class NettyTransportTest {
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(1);
   }
 
+  /** B has moved, and connects before its log contains the new address. A never receives that entry. */
+  @Test
+  void connectedPeerLearnsTheNewEndpointOfThisHost() throws Exception {
+    RecordingInbound heard = new RecordingInbound();
+    NettyTransport b = start(B, heard);
+    NettyTransport a = start(A, new RecordingInbound());
+    a.setEndpoint(B, "127.0.0.1:9"); // nothing listens here
+    b.setEndpoint(B, "127.0.0.1:9");
+    b.setPeer(A, a.localAddress().orElseThrow());
+    await(() -> b.connectionAge(A).isPresent(), b);
+
+    b.setEndpoint(B, b.endpoint(B).orElseThrow());
+    sendUntilHeard(a, heard);
+  }
+
   /** A replaced container keeps its name and has a new address. */
   @Test
   void hostNameIsResolvedAtEachConnectionAttempt() throws Exception {

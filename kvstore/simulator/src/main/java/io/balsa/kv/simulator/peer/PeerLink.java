@@ -107,6 +107,12 @@ final class PeerLink {
     retryNow();
   }
 
+  void repeatHandshake() {
+    if (socket != null) {
+      onLost();
+    }
+  }
+
   void close() {
     disconnect(State.CLOSED);
   }

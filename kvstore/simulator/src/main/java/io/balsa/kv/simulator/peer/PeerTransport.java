@@ -156,10 +156,18 @@ final class PeerTransport implements Transport, PeerPort.Connections {
 
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
+    String before = endpoints.put(peer, endpoint);
     if (!peer.equals(self)) {
       var unused = connect(peer, endpoint);
+    } else if (before != null && !before.equals(endpoint)) {
+      peers.forEach(
+          (node, link) -> {
+            SimConnection from = admitted.get(node);
+            if (from == null || !from.isOpen()) {
+              link.repeatHandshake();
+            }
+          });
     }
-    endpoints.put(peer, endpoint);
   }
 
   private PeerLink connect(NodeId node, String endpoint) {
