@@ -103,7 +103,7 @@ public final class SimulateMain implements Callable<Integer> {
       names = "--without",
       paramLabel = "KIND",
       split = ",",
-      description = "Comma-separated kinds of faults to disable.")
+      description = "Comma-separated kinds of faults to disable; see docs/internals/*simulator.md.")
   private List<String> without = new ArrayList<>();
 
   @Option(

@@ -35,7 +35,11 @@ final class StateComparison<S extends StateMachine<?>> {
       "save or capture doesn't copy all collections and mutable objects of the state. The snapshot"
           + " is written later, so it contains the changes of further commands";
   private static final String RECOVERY_MISTAKE =
-      "apply or restore doesn't store the whole state and the id of the entry in one atomic write";
+      "apply, flush or restore doesn't store the whole state and the id of the entry"
+          + " in one atomic write";
+  private static final String DIGEST_MISTAKE =
+      "the initial state isn't deterministic, or equal states have different snapshots. In the"
+          + " second case, override SimWorkload.digest";
   private static final String RESET_MISTAKE =
       "load or restore doesn't set or clear all fields, so a part of the previous state remains";
 
@@ -61,7 +65,11 @@ final class StateComparison<S extends StateMachine<?>> {
   }
 
   private boolean isEqual(S state, long index) {
-    return machines.digest(state).equals(digestAt(index));
+    boolean isEqual = machines.digest(state).equals(digestAt(index));
+    if (!isEqual && !machines.digest(machines.create()).equals(digestAt(0))) {
+      throw violation("two new state machines have different digests", DIGEST_MISTAKE, List.of());
+    }
+    return isEqual;
   }
 
   private Object digestAt(long index) {

@@ -42,7 +42,8 @@ final class SimDurableWorkloadTest {
     SUM_WRITTEN_WITHOUT_INDEX,
     STALE_STATE_IN_BATCH,
     RESTORE_ADDS,
-    STREAM_DIFFERS
+    STREAM_DIFFERS,
+    NO_DIGEST
   }
 
   private final List<FileSum> opened = new ArrayList<>();
@@ -157,7 +158,7 @@ final class SimDurableWorkloadTest {
 
     @Override
     public Object digest(FileSum state) {
-      return state.sum;
+      return state.bug == Bug.NO_DIGEST ? SimWorkload.super.digest(state) : state.sum;
     }
   }
 
@@ -191,7 +192,8 @@ final class SimDurableWorkloadTest {
     "SUM_WRITTEN_WITHOUT_INDEX, in one atomic write",
     "STALE_STATE_IN_BATCH, Convergence|StateMatchesReplay",
     "RESTORE_ADDS, a part of the previous state remains",
-    "STREAM_DIFFERS, restored the snapshot"
+    "STREAM_DIFFERS, restored the snapshot",
+    "NO_DIGEST, override SimWorkload.digest"
   })
   void bugIsReported(Bug bug, String report) {
     SimulatorSeeds seeds = new SimulatorSeeds(SimOptions.of(new DurableSums(bug)));
