@@ -20,10 +20,10 @@ public final class VoteOnce implements Property {
   private final Map<NodeId, Map<Long, NodeId>> votes = new TreeMap<>();
 
   /**
-   * The nodes that have lost a disk. When a leader readmits one of these nodes, the node stores a vote for that leader,
-   * but never sends this vote.
+   * The nodes that have lost a disk, with the terms of the votes that it held. When a leader readmits one of these nodes,
+   * the node stores a vote for that leader, but never sends this vote.
    */
-  private final Set<NodeId> wiped = new TreeSet<>();
+  private final Map<NodeId, Set<Long>> wiped = new TreeMap<>();
 
   private final Set<Long> termsWithLeader = new HashSet<>();
 
@@ -44,38 +44,47 @@ public final class VoteOnce implements Property {
 
   @Override
   public void onWiped(NodeView node) {
-    wiped.add(node.id());
+    wiped.put(node.id(), new TreeSet<>(votes.getOrDefault(node.id(), Map.of()).keySet()));
   }
 
   @Override
   public void onDurable(NodeView node, PersistBatch batch) {
-    if (wiped.contains(node.id())) {
+    if (wiped.containsKey(node.id())) {
       return; // the stored vote may be one that the node never sends
     }
     batch
         .hardState()
-        .ifPresent(
-            state -> state.votedFor().ifPresent(vote -> record(node.id(), state.term(), vote)));
+        .ifPresent(state -> state.votedFor().ifPresent(vote -> record(node, state.term(), vote)));
   }
 
   @Override
   public void onSent(NodeView from, NodeId to, Message message) {
     if (message instanceof Message.VoteResponse response && response.granted()) {
-      record(from.id(), response.term(), to);
+      record(from, response.term(), to);
     } else if (message instanceof Message.VoteRequest request) {
-      record(from.id(), request.term(), from.id());
+      record(from, request.term(), from.id());
     }
   }
 
-  private void record(NodeId voter, long term, NodeId candidate) {
-    NodeId before = votes.computeIfAbsent(voter, v -> new TreeMap<>()).putIfAbsent(term, candidate);
+  private void record(NodeView voter, long term, NodeId candidate) {
+    NodeId before = votes.computeIfAbsent(voter.id(), v -> new TreeMap<>()).put(term, candidate);
+    boolean wasLost = wiped.containsKey(voter.id()) && wiped.get(voter.id()).remove(term);
     PropertyViolation.check(
-        before == null || before.equals(candidate),
+        before == null || before.equals(candidate) || (wasLost && mayReplaceLostVote(voter, term)),
         this,
         "in term %d, %s voted for %s and then for %s",
         term,
-        voter,
+        voter.id(),
         before,
         candidate);
+  }
+
+  /**
+   * A lost vote in a term after that of the readmission went to a candidate that can't win, because its log lacks the
+   * voter's demotion (docs/internals/divergence.md). If it wins with this vote nevertheless, {@link #onStepped} fails.
+   */
+  private boolean mayReplaceLostVote(NodeView voter, long term) {
+    long readmittedIn = voter.durableLog().hardState().lostThrough().term();
+    return 0 < readmittedIn && readmittedIn < term && !termsWithLeader.contains(term);
   }
 }
