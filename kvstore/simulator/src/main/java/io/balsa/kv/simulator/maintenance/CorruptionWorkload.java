@@ -77,26 +77,31 @@ public final class CorruptionWorkload implements Workload, MemberListener {
             "--snapshot-catchup-entries=100000");
     members.forEach(member -> member.start(flags));
     run.every(50 * MILLI, this::write);
-    await(
-        "a write",
-        () ->
-            members.stream()
-                .allMatch(
-                    member ->
-                        member.isReady()
-                            && context(member).state().events().currentRevision() > 1));
+    await("a write", () -> haveReached(members, 2));
     MemberProcess process = victim.process().orElseThrow();
     // Production's interval needs too many entries for a short run.
     if (checksAtStart || process.config().state().limits().hashInterval() <= HASH_INTERVAL_MAX) {
       victim.stop();
       run.await(process.exited());
-      corrupt();
-      victim.restart();
-      await("the detection", this::isDetected);
-      run.reach("corruption detected");
+      long revision = corrupt();
+      // The check at the start skips members that lag. One of two can't catch up alone.
+      if (!checksAtStart
+          || run.world()
+              .await(() -> haveReached(members.subList(1, members.size()), revision), 5 * SECOND)) {
+        victim.restart();
+        await("the detection", this::isDetected);
+        run.reach("corruption detected");
+      }
     }
     isOver = true;
     members.forEach(SimMember::crash);
+  }
+
+  private static boolean haveReached(List<SimMember> members, long revision) {
+    return members.stream()
+        .allMatch(
+            member ->
+                member.isReady() && context(member).state().events().currentRevision() >= revision);
   }
 
   private void write() {
@@ -109,8 +114,11 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     }
   }
 
-  /** Changes the key's newest event, which the check at the start reads, and its version, which the next put reads. */
-  private void corrupt() {
+  /**
+   * Changes the key's newest event, which the check at the start reads, and its version, which the next put reads.
+   * Returns the event's revision.
+   */
+  private long corrupt() {
     corrupted = victim.identity().orElseThrow().member();
     StoreFactory stores = new HeapStore.Factory(victim.disk().files(), HeapStore.Faults.NONE);
     try (OrderedStore store =
@@ -127,6 +135,7 @@ public final class CorruptionWorkload implements Workload, MemberListener {
           new VersionRow(old.position(), old.create(), old.version() + 1, 0, old.knownValue())
               .encode());
       store.write(writes);
+      return old.position().revision();
     }
   }
 
