@@ -75,10 +75,7 @@ public final class InitialDataCheck {
     List<Member> voters = known.members().stream().filter(other -> !other.getIsLearner()).toList();
     Map<String, HashKVResponse> others = hashes(member, peers, voters, own.hashRevision());
     String details =
-        "revision "
-            + own.hashRevision()
-            + ", members with a comparable history: "
-            + others.keySet();
+        "revision " + own.hashRevision() + ", members that responded: " + others.keySet();
     boolean isVoter = voters.stream().anyMatch(voter -> voter.getID() == member.self().value());
     switch (compare(own, isVoter, List.copyOf(others.values()), voters.size())) {
       case CONSISTENT ->
@@ -90,7 +87,8 @@ public final class InitialDataCheck {
           throw new StartupException(
               "the members' data differs, and no majority agrees ("
                   + details
-                  + "). Find out which member has the correct data and replace the others, or start without the"
+                  + "). Start this member again when all others are running. If they are, find out which"
+                  + " member has the correct data and replace the others, or start without the"
                   + " feature gate InitialCorruptCheck to use the data as it is");
     }
   }
@@ -129,6 +127,14 @@ public final class InitialDataCheck {
             .map(other -> Map.of(other.getCompactRevision(), (long) other.getHash()))
             .toList();
     Map<Long, Long> ownHash = Map.of(own.compactedRevision(), (long) own.hash());
-    return StateHashComparison.of(new TreeMap<>(ownHash), otherHashes, voters, isVoter).verdict();
+    StateHashComparison.Verdict verdict =
+        StateHashComparison.of(new TreeMap<>(ownHash), otherHashes, voters, isVoter).verdict();
+    // The periodic check can wait for the missing members. This one isn't repeated.
+    boolean isOnlyContradicted =
+        otherHashes.stream().anyMatch(other -> other.containsKey(own.compactedRevision()))
+            && !otherHashes.contains(ownHash);
+    return verdict == StateHashComparison.Verdict.CONSISTENT && isOnlyContradicted
+        ? StateHashComparison.Verdict.NO_MAJORITY
+        : verdict;
   }
 }

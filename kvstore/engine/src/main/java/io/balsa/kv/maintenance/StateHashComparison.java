@@ -15,7 +15,7 @@ record StateHashComparison(Verdict verdict, long index) {
     CONSISTENT,
     /** A majority of all voters agrees on a state that differs from this member's state. */
     OUTVOTED,
-    /** All voters responded, their hashes differ, and no majority agrees: the correct state is unknown. */
+    /** The hashes differ, no majority agrees, and no more are expected: the correct state is unknown. */
     NO_MAJORITY
   }
 

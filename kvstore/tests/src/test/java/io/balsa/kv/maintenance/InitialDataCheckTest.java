@@ -64,11 +64,17 @@ final class InitialDataCheckTest {
     assertVerdict(StateHashComparison.Verdict.OUTVOTED, 3, 2, 2);
     assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 3, 2, 3);
     assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 2, 2);
-    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 3, 2);
     HashKVResponse compacted = HashKVResponse.newBuilder().setHash(2).setCompactRevision(9).build();
     assertThat(
             InitialDataCheck.compare(new HashKv(1, 10, 5), true, List.of(compacted, compacted), 3))
         .isEqualTo(StateHashComparison.Verdict.CONSISTENT);
+  }
+
+  @Test
+  void dataThatNoRespondingMemberConfirmsIsRefused() {
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 3, 2);
+    assertVerdict(StateHashComparison.Verdict.NO_MAJORITY, 4, 2, 2);
+    assertVerdict(StateHashComparison.Verdict.CONSISTENT, 5, 1, 2);
   }
 
   /** Compares a voter with the hash 1 with voters that have the given hashes. */

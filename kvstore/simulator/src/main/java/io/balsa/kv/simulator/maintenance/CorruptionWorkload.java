@@ -77,17 +77,20 @@ public final class CorruptionWorkload implements Workload, MemberListener {
             "--snapshot-catchup-entries=100000");
     members.forEach(member -> member.start(flags));
     run.every(50 * MILLI, this::write);
-    await("a write", () -> haveReached(members, 2));
+    await("a write", () -> members.stream().allMatch(member -> hasReached(member, 2)));
     MemberProcess process = victim.process().orElseThrow();
     // Production's interval needs too many entries for a short run.
     if (checksAtStart || process.config().state().limits().hashInterval() <= HASH_INTERVAL_MAX) {
       victim.stop();
       run.await(process.exited());
       long revision = corrupt();
-      // The check at the start skips members that lag. One of two can't catch up alone.
+      // The check at the start needs a member that has the revision. One of two can't catch up
+      // alone.
       if (!checksAtStart
           || run.world()
-              .await(() -> haveReached(members.subList(1, members.size()), revision), 5 * SECOND)) {
+              .await(
+                  () -> members.stream().anyMatch(member -> hasReached(member, revision)),
+                  5 * SECOND)) {
         victim.restart();
         await("the detection", this::isDetected);
         run.reach("corruption detected");
@@ -97,11 +100,8 @@ public final class CorruptionWorkload implements Workload, MemberListener {
     members.forEach(SimMember::crash);
   }
 
-  private static boolean haveReached(List<SimMember> members, long revision) {
-    return members.stream()
-        .allMatch(
-            member ->
-                member.isReady() && context(member).state().events().currentRevision() >= revision);
+  private static boolean hasReached(SimMember member, long revision) {
+    return member.isReady() && context(member).state().events().currentRevision() >= revision;
   }
 
   private void write() {
