@@ -65,7 +65,6 @@
     <!-- Libraries, each pinned once. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <clojure.version>1.12.4</clojure.version>
     <data.json.version>2.5.1</data.json.version>
@@ -258,11 +257,6 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.bouncycastle</groupId>
-        <artifactId>bcpkix-jdk18on</artifactId>
-        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>org.graalvm.sdk</groupId>

@@ -121,12 +121,6 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- Self-signed certificates, for the auto-tls flags. -->
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-      <optional>true</optional>
-    </dependency>
     <!-- gRPC's dependency, without jars that contain no code. -->
     <dependency>
       <groupId>com.google.guava</groupId>
@@ -182,8 +176,6 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <!-- Optional. -->
-              <excludeGroupIds>org.bouncycastle</excludeGroupIds>
               <outputFile>${project.build.directory}/embedded-class-path</outputFile>
             </configuration>
           </execution>

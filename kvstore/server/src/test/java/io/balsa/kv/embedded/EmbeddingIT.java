@@ -2,7 +2,6 @@ package io.balsa.kv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.model.StartupException;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,14 +34,11 @@ final class EmbeddingIT {
           metrics.transferTo(System.out);
         }
       }
-      try {
-        EmbeddedStore.builder()
-            .flags("--auto-tls", "--listen-metrics-urls=https://127.0.0.1:0")
-            .start()
-            .close();
-      } catch (StartupException e) {
-        System.out.println(e.getMessage());
-      }
+      EmbeddedStore.builder()
+          .flags("--auto-tls", "--listen-metrics-urls=https://127.0.0.1:0")
+          .start()
+          .close();
+      System.out.println("started with TLS");
     }
   }
 
@@ -87,11 +83,7 @@ final class EmbeddingIT {
     }
     assertThat(output)
         .content()
-        .contains(
-            "No SLF4J providers",
-            "hello",
-            "etcd_server_has_leader 1",
-            "need the dependency org.bouncycastle");
+        .contains("No SLF4J providers", "hello", "etcd_server_has_leader 1", "started with TLS");
   }
 
   private static List<Path> jars() throws Exception {

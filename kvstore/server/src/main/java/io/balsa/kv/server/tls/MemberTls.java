@@ -62,14 +62,8 @@ public final class MemberTls {
       TlsFlags flags, Path dir, List<String> hosts) {
     TlsSettings.Builder settings = flags.settings();
     if (flags.isSelfSigned()) {
-      try {
-        TlsFlags.KeyFiles own = SelfSignedCertificate.in(dir, hosts, flags.selfSignedYears());
-        settings.certificate(own.certificate(), own.key()).trustAnyServer(true);
-      } catch (NoClassDefFoundError e) {
-        throw new StartupException(
-            "--auto-tls and --peer-auto-tls need the dependency org.bouncycastle:bcpkix-jdk18on",
-            e);
-      }
+      TlsFlags.KeyFiles own = SelfSignedCertificate.in(dir, hosts, flags.selfSignedYears());
+      settings.certificate(own.certificate(), own.key()).trustAnyServer(true);
     }
     return settings;
   }

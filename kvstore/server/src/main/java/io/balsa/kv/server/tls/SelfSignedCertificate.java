@@ -6,7 +6,6 @@ import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,30 +14,15 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
-import java.security.SecureRandom;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
-import java.util.Date;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x509.BasicConstraints;
-import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
-import org.bouncycastle.asn1.x509.Extension;
-import org.bouncycastle.asn1.x509.GeneralName;
-import org.bouncycastle.asn1.x509.GeneralNames;
-import org.bouncycastle.asn1.x509.KeyPurposeId;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,14 +33,8 @@ import org.slf4j.LoggerFactory;
 final class SelfSignedCertificate {
   private static final Logger log = LoggerFactory.getLogger(SelfSignedCertificate.class);
   private static final int DAYS_PER_YEAR = 365;
-  private static final int SERIAL_BITS = 128;
   private static final String CERTIFICATE = "cert.pem";
   private static final Set<String> LOCAL = Set.of("localhost", "127.0.0.1", "::1");
-  private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|.*:.*");
-
-  /** The host names that may appear in a certificate. */
-  private static final Pattern HOST_NAME =
-      Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?");
 
   private SelfSignedCertificate() {}
 
@@ -74,14 +52,14 @@ final class SelfSignedCertificate {
       }
       Disk.ofSystem().createDirectories(dir);
       KeyPair keys = generateKeys();
-      write(certificate(keys, names(hosts), years), keys.getPrivate(), dir, files.key());
+      write(certificate(keys, hosts, years), keys.getPrivate(), dir, files.key());
       log.warn(
           "generated the self-signed certificate {}, valid for {} years: connections are encrypted,"
               + " but clients can't verify this member unless they trust this file",
           files.certificate(),
           years);
       return files;
-    } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+    } catch (IOException | GeneralSecurityException e) {
       throw new StartupException(
           "can't generate a self-signed certificate in " + dir + ": " + e, e);
     }
@@ -107,40 +85,13 @@ final class SelfSignedCertificate {
     return generator.generateKeyPair();
   }
 
-  private static GeneralNames names(Collection<String> hosts) {
-    Set<String> all = new TreeSet<>(LOCAL);
-    all.addAll(hosts);
-    List<GeneralName> names = new ArrayList<>();
-    for (String host : all) {
-      if (IP_ADDRESS.matcher(host).matches()) {
-        names.add(new GeneralName(GeneralName.iPAddress, host));
-      } else if (HOST_NAME.matcher(host).matches()) {
-        names.add(new GeneralName(GeneralName.dNSName, host));
-      }
-    }
-    return new GeneralNames(names.toArray(new GeneralName[0]));
-  }
-
-  private static byte[] certificate(KeyPair keys, GeneralNames names, int years)
-      throws IOException, OperatorCreationException {
+  private static byte[] certificate(KeyPair keys, Collection<String> hosts, int years)
+      throws GeneralSecurityException {
+    Set<String> names = new TreeSet<>(LOCAL);
+    names.addAll(hosts);
     Instant now = Instant.now();
-    X500Name name = new X500Name("O=etcd");
-    return new JcaX509v3CertificateBuilder(
-            name,
-            new BigInteger(SERIAL_BITS, new SecureRandom()),
-            Date.from(now),
-            Date.from(now.plus(Duration.ofDays((long) years * DAYS_PER_YEAR))),
-            name,
-            keys.getPublic())
-        .addExtension(Extension.subjectAlternativeName, false, names)
-        .addExtension(
-            Extension.extendedKeyUsage,
-            false,
-            new ExtendedKeyUsage(
-                new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth}))
-        .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
-        .build(new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate()))
-        .getEncoded();
+    Duration validity = Duration.ofDays((long) years * DAYS_PER_YEAR);
+    return CertificateEncoder.encode(keys, names, now, now.plus(validity));
   }
 
   private static void write(byte[] certificate, PrivateKey privateKey, Path dir, Path key)

@@ -1,0 +1,130 @@
+package io.balsa.kv.server.tls;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Ints;
+import io.netty.util.NetUtil;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.SecureRandom;
+import java.security.Signature;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+
+/** Encodes a self-signed X.509 certificate in DER (RFC 5280 §4.1). The JDK can sign it, but has no API to build it. */
+final class CertificateEncoder {
+  // ASN.1 tags.
+  private static final int BOOLEAN = 0x01;
+  private static final int INTEGER = 0x02;
+  private static final int BIT_STRING = 0x03;
+  private static final int OCTET_STRING = 0x04;
+  private static final int OBJECT_IDENTIFIER = 0x06;
+  private static final int UTC_TIME = 0x17;
+  private static final int GENERALIZED_TIME = 0x18;
+  private static final int SEQUENCE = 0x30;
+  private static final int DNS_NAME = 0x82;
+  private static final int IP_ADDRESS = 0x87;
+  private static final int VERSION = 0xa0;
+  private static final int EXTENSIONS = 0xa3;
+
+  private static final byte[] ECDSA_WITH_SHA256 = oid("2a8648ce3d040302");
+  private static final byte[] SUBJECT_ALT_NAME = oid("551d11");
+  private static final byte[] BASIC_CONSTRAINTS = oid("551d13");
+  private static final byte[] EXTENDED_KEY_USAGE = oid("551d25");
+  private static final byte[] SERVER_AUTH = oid("2b06010505070301");
+  private static final byte[] CLIENT_AUTH = oid("2b06010505070302");
+
+  private static final byte[] TRUE = der(BOOLEAN, new byte[] {-1});
+  private static final byte[] VERSION_3 = der(VERSION, der(INTEGER, new byte[] {2}));
+  private static final int SERIAL_BITS = 128;
+
+  /** The host names that may appear in a certificate. */
+  private static final Pattern HOST_NAME =
+      Pattern.compile("[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?");
+
+  private CertificateEncoder() {}
+
+  /**
+   * Returns a certificate for servers and clients that is its own authority.
+   *
+   * @param keys EC keys
+   * @param hosts names and IP addresses; names with invalid characters are omitted
+   */
+  static byte[] encode(KeyPair keys, Collection<String> hosts, Instant notBefore, Instant notAfter)
+      throws GeneralSecurityException {
+    byte[] algorithm = der(SEQUENCE, ECDSA_WITH_SHA256);
+    byte[] name = new X500Principal("O=etcd").getEncoded();
+    byte[] content =
+        der(
+            SEQUENCE,
+            VERSION_3,
+            der(INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
+            algorithm,
+            name,
+            der(SEQUENCE, time(notBefore), time(notAfter)),
+            name,
+            keys.getPublic().getEncoded(),
+            der(EXTENSIONS, extensions(hosts)));
+    Signature signature = Signature.getInstance("SHA256withECDSA");
+    signature.initSign(keys.getPrivate());
+    signature.update(content);
+    byte[] unusedBits = {0};
+    return der(SEQUENCE, content, algorithm, der(BIT_STRING, unusedBits, signature.sign()));
+  }
+
+  private static byte[] extensions(Collection<String> hosts) {
+    byte[][] names = hosts.stream().map(CertificateEncoder::generalName).toArray(byte[][]::new);
+    byte[] isCritical = TRUE;
+    byte[] isAuthority = TRUE;
+    return der(
+        SEQUENCE,
+        der(SEQUENCE, SUBJECT_ALT_NAME, extensionValue(names)),
+        der(SEQUENCE, EXTENDED_KEY_USAGE, extensionValue(SERVER_AUTH, CLIENT_AUTH)),
+        der(SEQUENCE, BASIC_CONSTRAINTS, isCritical, extensionValue(isAuthority)));
+  }
+
+  private static byte[] extensionValue(byte[]... fields) {
+    return der(OCTET_STRING, der(SEQUENCE, fields));
+  }
+
+  private static byte[] generalName(String host) {
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+    if (address != null) {
+      return der(IP_ADDRESS, address);
+    }
+    return HOST_NAME.matcher(host).matches() ? der(DNS_NAME, host.getBytes(US_ASCII)) : new byte[0];
+  }
+
+  /** Years before 2050 must have two digits (§4.1.2.5). */
+  private static byte[] time(Instant instant) {
+    OffsetDateTime time = instant.atOffset(ZoneOffset.UTC);
+    String text = DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").format(time);
+    return time.getYear() < 2050
+        ? der(UTC_TIME, text.substring(2).getBytes(US_ASCII))
+        : der(GENERALIZED_TIME, text.getBytes(US_ASCII));
+  }
+
+  private static byte[] oid(String hex) {
+    return der(OBJECT_IDENTIFIER, HexFormat.of().parseHex(hex));
+  }
+
+  /** Returns the tag, the length in its shortest form, and the concatenated parts. */
+  private static byte[] der(int tag, byte[]... parts) {
+    byte[] value = Bytes.concat(parts);
+    if (value.length < 0x80) {
+      return Bytes.concat(new byte[] {(byte) tag, (byte) value.length}, value);
+    }
+    int zeroBytes = Integer.numberOfLeadingZeros(value.length) / Byte.SIZE;
+    byte[] length = Arrays.copyOfRange(Ints.toByteArray(value.length), zeroBytes, Integer.BYTES);
+    return Bytes.concat(new byte[] {(byte) tag, (byte) (0x80 | length.length)}, length, value);
+  }
+}
