@@ -49,7 +49,9 @@ public final class BalsaMain {
   private BalsaMain() {}
 
   public static void main(String[] args) {
-    HeapTrimmer.ofJvm().ifPresent(trimmer -> startTrimmer(trimmer, HeapTrimmer.PERIOD_SECONDS));
+    SerialHeap.ofJvm()
+        .map(heap -> new HeapSizer(heap, System::nanoTime))
+        .ifPresent(sizer -> startTrimmer(sizer, HeapSizer.PERIOD_SECONDS));
     runAndExit(args);
   }
 

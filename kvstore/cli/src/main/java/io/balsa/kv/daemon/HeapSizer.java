@@ -1,0 +1,96 @@
+package io.balsa.kv.daemon;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets the old generation follow the live data, and the young generation the load (decision 56). Confined to its own thread.
+ *
+ * <p>The serial collector resizes the heap only in a full collection, which JDK 25 delays until the heap has reached its maximum.
+ * This class therefore decides when to collect.
+ */
+final class HeapSizer implements Runnable {
+  /** A heap with two generations. */
+  interface Heap {
+    /** The number of young collections since the start. */
+    long youngCollections();
+
+    /** The used part of the old generation, including garbage. */
+    long oldBytes();
+
+    /** Collects the whole heap. Afterwards, the young generation has its maximum size if the member is busy. */
+    void collect(boolean isBusy);
+  }
+
+  static final long PERIOD_SECONDS = 1;
+
+  /** A member becomes busy with this number of young collections in one period, and quiet with fewer in {@link #QUIET_PERIODS}. */
+  static final int BUSY_COLLECTIONS = 4;
+
+  static final int QUIET_PERIODS = 20;
+
+  /** The minimum time between two collections that only save memory, as a multiple of the duration of the first one. */
+  static final int PAUSE_FACTOR = 200;
+
+  /** A large heap is collected again after this time, because its data may no longer be live. */
+  static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
+
+  private static final long LARGE_BYTES = 32 << 20;
+
+  /** The old generation is collected when it has grown by half, and at least by this size. */
+  private static final long QUIET_GROWTH_BYTES = 4 << 20;
+
+  private static final long BUSY_GROWTH_BYTES = 24 << 20;
+
+  /** The live data of a new member. */
+  private static final long IDLE_BYTES = 8 << 20;
+
+  private final Heap heap;
+  private final LongSupplier nanoClock;
+
+  private boolean isBusy;
+  private long youngCollections;
+  private int periods;
+
+  // The last full collection.
+  private boolean wasBusy;
+  private long liveBytes = IDLE_BYTES;
+  private long collectedAt;
+  private long pauseNanos;
+
+  HeapSizer(Heap heap, LongSupplier nanoClock) {
+    this.heap = heap;
+    this.nanoClock = nanoClock;
+    this.youngCollections = heap.youngCollections();
+    this.collectedAt = nanoClock.getAsLong();
+  }
+
+  @Override
+  public void run() {
+    measureLoad();
+    long start = nanoClock.getAsLong();
+    long elapsed = start - collectedAt;
+    if ((isBusy && !wasBusy) || (elapsed >= PAUSE_FACTOR * pauseNanos && canShrink(elapsed))) {
+      heap.collect(isBusy);
+      wasBusy = isBusy;
+      liveBytes = heap.oldBytes();
+      collectedAt = nanoClock.getAsLong();
+      pauseNanos = collectedAt - start;
+    }
+  }
+
+  private void measureLoad() {
+    if (!isBusy || ++periods % QUIET_PERIODS == 0) {
+      long before = youngCollections;
+      youngCollections = heap.youngCollections();
+      isBusy = youngCollections - before >= BUSY_COLLECTIONS;
+    }
+  }
+
+  private boolean canShrink(long elapsedNanos) {
+    long growthMax = Math.max(liveBytes / 2, isBusy ? BUSY_GROWTH_BYTES : QUIET_GROWTH_BYTES);
+    return (wasBusy && !isBusy)
+        || heap.oldBytes() - liveBytes > growthMax
+        || (liveBytes > LARGE_BYTES && elapsedNanos >= RETRY_INTERVAL.toNanos());
+  }
+}
