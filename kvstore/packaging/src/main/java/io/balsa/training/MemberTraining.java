@@ -25,37 +25,69 @@ import java.util.function.Supplier;
 import org.rocksdb.util.Environment;
 
 /**
- * Runs a member without TLS and a cluster with TLS. {@link ClientTraining} calls them from another process, so that neither
- * archive contains the classes of the other program.
+ * Runs members with and without TLS. {@link ApplicationCalls} and {@link ClientTraining} call them from other processes, so that
+ * neither archive contains the classes of the other program.
  */
 final class MemberTraining {
   private static final String WATCH =
       "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"Yg==\",\"start_revision\":1,\"prev_kv\":true}}";
 
+  /** Enough for the JVM to compile each method that runs for every second key. Older JVMs record only classes. */
+  private static final int KEYS = Runtime.version().feature() >= 25 ? 100 : 2;
+
   private final Path dir;
-  private final LoopbackPorts ports = LoopbackPorts.reserve(Collections.nCopies(7, 0));
+  private final LoopbackPorts ports = LoopbackPorts.reserve(Collections.nCopies(13, 0));
 
   private MemberTraining(Path dir) {
     this.dir = dir;
   }
 
-  /** @param args an empty directory for the members, a directory for the native libraries, and the launcher of balsactl */
+  /**
+   * @param args an empty directory for the members, a directory for the native libraries, the launcher of balsactl,
+   *     and the file for the classes of the warm-up
+   */
   public static void main(String[] args) throws Exception {
-    // Otherwise, the members' threads would keep the process alive.
+    haltAfterFailure();
+    BalsaMain.main(new String[] {"--version"});
+    LogSetup.use(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())));
+    MemberTraining training = new MemberTraining(Path.of(args[0]));
+    Files.write(Path.of(args[3]), training.serveApplications(args[2]));
+    training.serveOperators(args[2]);
+    copyNativeLibraries(Path.of(args[1]));
+    System.exit(0);
+  }
+
+  /** Otherwise, the other threads would keep the process alive after an exception of the calling thread. */
+  static void haltAfterFailure() {
     Thread.currentThread()
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
               failure.printStackTrace();
               Runtime.getRuntime().halt(1);
             });
-    BalsaMain.main(new String[] {"--version"});
-    LogSetup.use(LogFlags.parse(Flags.parse(List.of(), new TreeMap<>())));
-    new MemberTraining(Path.of(args[0])).run(args[2]);
-    copyNativeLibraries(Path.of(args[1]));
-    System.exit(0);
   }
 
-  private void run(String balsactl) throws Exception {
+  /** Returns the classes that the calls have initialized. */
+  private List<String> serveApplications(String balsactl) throws Exception {
+    List<String> cluster =
+        List.of(
+            "--initial-cluster=x=%s,y=%s,z=%s"
+                .formatted(url("http", 10), url("http", 11), url("http", 12)));
+    try (KvServer x = start("x", url("http", 7), url("http", 10), cluster);
+        KvServer y = start("y", url("http", 8), url("http", 11), cluster);
+        KvServer z = start("z", url("http", 9), url("http", 12), cluster)) {
+      CompletableFuture.allOf(x.ready(), y.ready(), z.ready()).get(1, TimeUnit.MINUTES);
+      ProcessBuilder client =
+          new ProcessBuilder(balsactl, "" + KEYS, url("http", 7), url("http", 8), url("http", 9));
+      client.environment().remove("BALSA_TRAINING");
+      InitializedClasses classes = new InitializedClasses(dir.resolve("classes.log"));
+      classes.start();
+      runClient(ApplicationCalls.class, client);
+      return classes.stop();
+    }
+  }
+
+  private void serveOperators(String balsactl) throws Exception {
     String plain = url("http", 0);
     Supplier<KvServer> alone =
         () -> start("alone", plain + "," + url("https", 1), url("http", 2), List.of("--auto-tls"));
@@ -77,7 +109,12 @@ final class MemberTraining {
           "--cacert=%s\n--cert=%s\n--key=%s\n--endpoints=".formatted(chain, chain, key);
       try (InputStream events = openHttp(plain + "/v3/watch", WATCH)) {
         runClient(
-            balsactl, "--endpoints=" + plain, secured + url("https", 3), secured + url("https", 4));
+            ClientTraining.class,
+            new ProcessBuilder(
+                balsactl,
+                "--endpoints=" + plain,
+                secured + url("https", 3),
+                secured + url("https", 4)));
       }
     }
     try (KvServer restarted = alone.get()) {
@@ -105,11 +142,11 @@ final class MemberTraining {
     return KvServer.start(ServerConfig.of(Flags.parse(flags, new TreeMap<>())));
   }
 
-  private static void runClient(String... command) throws IOException, InterruptedException {
-    ProcessBuilder client = new ProcessBuilder(command).inheritIO();
-    client.environment().put("BALSA_MAIN", ClientTraining.class.getName());
-    if (client.start().waitFor() != 0) {
-      throw new IOException("the training run of balsactl failed");
+  private static void runClient(Class<?> main, ProcessBuilder client)
+      throws IOException, InterruptedException {
+    client.environment().put("BALSA_MAIN", main.getName());
+    if (client.inheritIO().start().waitFor() != 0) {
+      throw new IOException(main.getSimpleName() + " failed");
     }
   }
 

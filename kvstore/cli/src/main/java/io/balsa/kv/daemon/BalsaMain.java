@@ -14,12 +14,15 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.RemovedException;
 import io.balsa.raft.failpoint.Failpoints;
+import java.nio.file.Path;
 import java.security.Security;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
@@ -46,24 +49,29 @@ public final class BalsaMain {
    */
   private static final Logger GRPC_LOG = Logger.getLogger("io.grpc");
 
+  private static final ScheduledExecutorService HOUSEKEEPING =
+      Executors.newSingleThreadScheduledExecutor(
+          new ThreadFactoryBuilder().setNameFormat("balsa-housekeeping").setDaemon(true).build());
+
   private BalsaMain() {}
 
   public static void main(String[] args) {
     SerialHeap.ofJvm()
         .map(heap -> new HeapSizer(heap, System::nanoTime))
-        .ifPresent(sizer -> startTrimmer(sizer, HeapSizer.PERIOD_SECONDS));
+        .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
+    if (Boolean.getBoolean(CompilerAdvice.PROPERTY)) {
+      runPeriodically(CompilerAdvice.ofProcess(), CompilerAdvice.PERIOD.toSeconds());
+    }
     runAndExit(args);
   }
 
-  /** Periodically runs a task that returns memory to the system. A JVM and the native executable need different ones. */
-  public static void startTrimmer(Runnable trimmer, long periodSeconds) {
+  /** Runs a task that looks after the process, such as its memory. A JVM and the native executable need different ones. */
+  public static void runPeriodically(Runnable task, long periodSeconds) {
     var unused =
-        Executors.newSingleThreadScheduledExecutor(
-                new ThreadFactoryBuilder().setNameFormat("balsa-memory").setDaemon(true).build())
-            .scheduleWithFixedDelay(trimmer, periodSeconds, periodSeconds, TimeUnit.SECONDS);
+        HOUSEKEEPING.scheduleWithFixedDelay(task, periodSeconds, periodSeconds, TimeUnit.SECONDS);
   }
 
-  /** Runs the program without starting a trimmer. */
+  /** Runs the program without the periodic tasks of a JVM. */
   public static void runAndExit(String[] args) {
     disableDnsCache();
     int code = run(List.of(args), MemberEnvironment.SYSTEM);
@@ -129,6 +137,7 @@ public final class BalsaMain {
         .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));
     server.publish(); // A member that has reported its readiness must handle SIGTERM.
     var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
+    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
     try {
       server.stopped().join();
       return STOPPED;

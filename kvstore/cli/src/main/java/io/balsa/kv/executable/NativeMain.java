@@ -16,7 +16,7 @@ final class NativeMain {
     if (BalsaCtl.class.getName().equals(System.getenv("BALSA_MAIN"))) {
       BalsaCtl.main(args);
     } else {
-      BalsaMain.startTrimmer(new MemoryTrimmer(), MemoryTrimmer.PERIOD_SECONDS);
+      BalsaMain.runPeriodically(new MemoryTrimmer(), MemoryTrimmer.PERIOD_SECONDS);
       BalsaMain.runAndExit(args);
     }
   }

@@ -20,8 +20,7 @@ final class LauncherLimitsTest {
   private static final long JVM_BYTES = 64 << 20;
 
   private static final Pattern FUNCTIONS =
-      Pattern.compile(
-          "^(fail|heap_within|jit_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
+      Pattern.compile("^(fail|heap_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void heapLeavesMemoryForTheRestOfTheProcess() throws IOException {
@@ -48,19 +47,6 @@ final class LauncherLimitsTest {
       MemoryPlan plan = new MemoryPlan(heap, MemoryPlan.DEFAULT.commandBytes());
       assertThat(heap + plan.offHeapBytes() + JVM_BYTES).isLessThanOrEqualTo(limit << 20);
     }
-  }
-
-  @Test
-  void containersWithLessThanTwoCpusCompileQuickly() throws IOException {
-    assertThat(outputs("jit_within 50000 100000", "jit_within 199999 100000"))
-        .containsExactly("quick", "quick");
-    assertThat(
-            outputs(
-                "jit_within 200000 100000",
-                "jit_within max 100000",
-                "jit_within -1 100000",
-                "jit_within '' ''"))
-        .containsOnly("full");
   }
 
   private static String mib(long size) {

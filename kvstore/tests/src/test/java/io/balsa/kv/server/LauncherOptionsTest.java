@@ -27,6 +27,18 @@ final class LauncherOptionsTest {
         .endsWith("io.balsa.kv.daemon.BalsaMain", "--name=n1");
   }
 
+  @Test
+  void memberWarmsUpOnlyWithATrainedCache() throws IOException {
+    install(dir);
+    String warmUp = "-Dbalsa.warmUp=" + dir.resolve("lib/balsa.classes");
+    assertThat(jvmArguments(dir.resolve("bin/balsa")))
+        .contains(NO_OPTIMIZING_COMPILER)
+        .doesNotContain(warmUp);
+
+    Files.createFile(dir.resolve("lib/balsa.aot"));
+    assertThat(jvmArguments(dir.resolve("bin/balsa"))).contains(warmUp, "-XX:+AOTCompileEagerly");
+  }
+
   /** Without this compiler, hashing a large snapshot takes three times as much CPU time. */
   @Test
   void onlySnapshotCommandsUseTheOptimizingCompiler() throws IOException {
@@ -35,6 +47,7 @@ final class LauncherOptionsTest {
     assertThat(jvmArguments(tool, "get", "key")).contains(NO_OPTIMIZING_COMPILER);
     assertThat(jvmArguments(tool, "--debug", "snapshot", "restore", "file"))
         .doesNotContain(NO_OPTIMIZING_COMPILER)
+        .contains("-XX:-AOTReplayTraining") // findings/jdk-aot-cache-compiler-tier.sh
         .endsWith("io.balsa.kv.ctl.BalsaCtl", "--debug", "snapshot", "restore", "file");
   }
 
