@@ -9,12 +9,21 @@ public final class CountingReader implements OrderedReader {
   private final OrderedReader rows;
   public int steps;
 
+  /** The lookups that would fill the store's cache. */
+  public int cachingGets;
+
   public CountingReader(OrderedReader rows) {
     this.rows = rows;
   }
 
   @Override
   public byte @Nullable [] get(byte[] key) {
+    cachingGets++;
+    return uncachedGet(key);
+  }
+
+  @Override
+  public byte @Nullable [] uncachedGet(byte[] key) {
     steps++;
     return rows.get(key);
   }

@@ -8,6 +8,7 @@ import io.balsa.kv.state.range.RemainingCounts.Checkpoints;
 import io.balsa.kv.state.range.RemainingCounts.ListId;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.store.OrderedReader;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -52,6 +53,9 @@ final class CachedRangeReader {
   /** Whether the values of the segment that is being read will be cached. The response must contain all of them. */
   private boolean isSegmentEncoded;
 
+  /** Whether these values will probably stay in the range cache, so that the store needn't cache them, too. */
+  private boolean isSegmentLasting;
+
   /**
    * What the response contains.
    *
@@ -63,7 +67,10 @@ final class CachedRangeReader {
 
   CachedRangeReader(
       MvccReader reader, RangeCache cache, RangeEncoder encoder, Selection selection) {
-    this.reader = reader;
+    OrderedReader rows = new CacheBypass(reader.rows(), () -> isSegmentLasting);
+    this.reader =
+        new MvccReader(
+            rows, reader.revision(), reader.compacted(), reader.cache(), reader.isApplying());
     this.cache = cache;
     this.encoder = encoder;
     this.selection = selection;
@@ -173,12 +180,13 @@ final class CachedRangeReader {
   /** Reads rows up to the next usable segment or {@code toRow}, and returns the row at which it stopped. */
   private byte[] readRows(byte[] fromRow, ByteString end, byte[] toRow, boolean isPage) {
     segmentStart = null;
+    isSegmentLasting = false;
     try (VersionCursor keys = reader.at(selection.revision(), Tables.latestKey(fromRow), end)) {
       while (keys.next()) {
         encoder.onRow();
         byte[] row = keys.row();
         if (cache.isSegmentStart(row)) {
-          endSegment(row);
+          endSegment(row, count, encoder, firstPart);
           if ((isPage ? isFull() : countsRestFrom(row)) || findUsable(row, toRow) != null) {
             return row;
           }
@@ -187,10 +195,14 @@ final class CachedRangeReader {
         if (!isFull()) {
           keys.readInto(encoder, selection.withValues());
         } else if (isPage) {
-          finishSegment(keys, row);
+          finishSegment(keys, row, cache.segmentBytesMax());
+          return row;
+        } else if (isSegmentLasting && count > countAtStart) {
+          finishSegment(keys, row, Math.min(cache.segmentBytesMax(), encoder.size()));
           return row;
         } else {
           isSegmentEncoded = false;
+          isSegmentLasting = false;
         }
         count++;
       }
@@ -200,28 +212,26 @@ final class CachedRangeReader {
 
   /**
    * Reads the rest of a segment when a page is full, because only whole segments can be cached. The response doesn't
-   * contain these keys.
+   * contain these keys. Gives up after {@code bytesMax}.
    */
-  private void finishSegment(VersionCursor keys, byte[] nextRow) {
+  private void finishSegment(VersionCursor keys, byte[] nextRow, long bytesMax) {
     if (segmentStart == null || !selection.withValues() || !cache.accepts(selection.revision())) {
       return;
     }
-    int pageParts = encoder.finishPart();
-    long pageCount = count;
-    long bytesMax = encoder.size() + cache.segmentBytesMax();
+    RangeEncoder segment = encoder.fork(firstPart);
+    long sizeMax = segment.size() + bytesMax;
+    long countAtEnd = count;
     byte[] row = nextRow;
-    while (row != null && !cache.isSegmentStart(row) && encoder.size() <= bytesMax) {
+    while (row != null && !cache.isSegmentStart(row) && segment.size() <= sizeMax) {
       if (isSegmentEncoded) {
-        keys.readInto(encoder, true);
+        keys.readInto(segment, true);
       }
-      count++;
+      countAtEnd++;
       row = keys.next() ? keys.row() : null;
     }
     if (row != null && cache.isSegmentStart(row)) {
-      endSegment(row);
+      endSegment(row, countAtEnd, segment, 0);
     }
-    encoder.truncate(pageParts);
-    count = pageCount;
   }
 
   /** A stream caches values only if it finds them unchanged, because most streams are the only list of a starting client. */
@@ -229,16 +239,17 @@ final class CachedRangeReader {
     segmentStart = row;
     countAtStart = count;
     firstPart = encoder.finishPart();
-    isSegmentEncoded = selection.withValues() && (!isPage || cache.isUnchanged(row));
+    boolean isStable = selection.withValues() && cache.isUnchanged(row);
+    isSegmentEncoded = isPage ? isStable : selection.withValues();
+    isSegmentLasting = isStable && cache.hasRoom();
   }
 
-  private void endSegment(byte[] nextRow) {
+  private void endSegment(byte[] nextRow, long countAtEnd, RangeEncoder source, int fromPart) {
     if (segmentStart == null) {
       return;
     }
-    ByteString encoded =
-        isSegmentEncoded ? encoder.copyOf(firstPart, cache.segmentBytesMax()) : null;
-    int keys = (int) (count - countAtStart);
+    ByteString encoded = isSegmentEncoded ? source.copyOf(fromPart, cache.segmentBytesMax()) : null;
+    int keys = (int) (countAtEnd - countAtStart);
     Segment segment = new Segment(segmentStart, nextRow, keys, encoded, selection.revision());
     newSegments.put(segmentStart, segment);
     newBytes += segment.bytes();

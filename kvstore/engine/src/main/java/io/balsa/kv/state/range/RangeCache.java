@@ -137,6 +137,11 @@ public final class RangeCache {
     return (int) Math.min(SEGMENT_BYTES_MAX, bytesMax / SEGMENTS_MIN);
   }
 
+  /** Whether a segment can be added without evicting others. */
+  boolean hasRoom() {
+    return bytes() + segmentBytesMax() <= bytesMax;
+  }
+
   /** Returns the segment that contains a row and is valid for a revision; null if there is none. */
   @Nullable Segment get(byte[] row, long revision) {
     Segment segment = segments.get(row); // Faster, and usually sufficient.

@@ -79,12 +79,11 @@ final class RangeEncoder implements RangeSink {
     return bytes + array.length - out.spaceLeft() - partStart;
   }
 
-  /** Removes all parts after the first {@code partCount}. */
-  void truncate(int partCount) {
-    finishPart();
-    List<ByteString> removed = parts.subList(partCount, parts.size());
-    bytes -= removed.stream().mapToLong(ByteString::size).sum();
-    removed.clear();
+  /** Returns an encoder that starts with the parts from {@code fromPart} on, and reserves none of the response's memory. */
+  RangeEncoder fork(int fromPart) {
+    RangeEncoder fork = new RangeEncoder(revision, ResultMemory.UNLIMITED);
+    parts.subList(fromPart, finishPart()).forEach(fork::add);
+    return fork;
   }
 
   /** Returns a copy of the parts from {@code fromPart} on; null if the copy would exceed {@code copyBytesMax}. */

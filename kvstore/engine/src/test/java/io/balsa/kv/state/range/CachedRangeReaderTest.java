@@ -9,6 +9,7 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.state.CountingReader;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreSnapshot;
 import java.io.IOException;
@@ -92,6 +93,46 @@ final class CachedRangeReaderTest {
       }
     }
     assertThat(rows).isLessThan(5 * KEYS);
+  }
+
+  @Test
+  void repeatedListDoesNotReadSegmentsAtTheEndsOfItsPages() {
+    putValuesInHistory();
+    listInPages(cache);
+
+    assertThat(listInPages(cache).steps).isLessThan(KEYS / 3);
+  }
+
+  @Test
+  void storeCachesOnlyValuesThatRangeCacheMayLose() {
+    putValuesInHistory();
+
+    assertThat(listInPages(cache).cachingGets).isLessThan(KEYS / 4);
+    assertThat(listInPages(new RangeCache(0, 64, 1)).cachingGets).isEqualTo(KEYS);
+  }
+
+  private void putValuesInHistory() {
+    for (int i = 0; i < KEYS; i++) {
+      kv.put(String.format("k%05d", i), i + "v".repeat(VersionRow.SMALL_VALUE_BYTES_MAX));
+    }
+  }
+
+  private CountingReader listInPages(RangeCache segments) {
+    try (StoreSnapshot snapshot = kv.store.snapshot()) {
+      CountingReader rows = new CountingReader(snapshot);
+      for (int from = 0; from < KEYS; from += 300) {
+        RangeRequest request = page(String.format("k%05d", from), 300).build();
+        EncodedRange page =
+            new RangeQuery(request).evaluateEncoded(reader(rows), segments, ResultMemory.UNLIMITED);
+        EncodedRange expected =
+            new RangeQuery(request)
+                .evaluateEncoded(
+                    reader(snapshot), new RangeCache(0, 64, 1), ResultMemory.UNLIMITED);
+        assertThat(ByteString.copyFrom(page.parts()).equals(ByteString.copyFrom(expected.parts())))
+            .isTrue();
+      }
+      return rows;
+    }
   }
 
   @Test
