@@ -29,9 +29,14 @@ public final class CommandCodec {
     return Bytes.wrap(built.toByteArray());
   }
 
-  /** Decodes a command, copying the bytes only once. May throw an {@link UnknownCommandException}. */
+  /**
+   * Decodes a command. The keys and values of a put, delete or transaction share the array of {@code encoded}, which may
+   * hold a whole network frame, so the caller must copy those that it keeps. Other commands share nothing.
+   *
+   * @throws UnknownCommandException if this version can't apply the command
+   */
   public static KvCommand decode(Bytes encoded) {
-    KvCommand command = parse(encoded);
+    KvCommand command = parse(encoded, true);
     if (command.getFormat() != FORMAT) {
       throw new UnknownCommandException(
           "the command has format "
@@ -39,15 +44,17 @@ public final class CommandCodec {
               + ", but this version supports only format "
               + FORMAT);
     }
-    if (command.getBodyCase() == KvCommand.BodyCase.BODY_NOT_SET) {
-      throw new UnknownCommandException("the command has no body that this version supports");
-    }
-    return command;
+    return switch (command.getBodyCase()) {
+      case PUT, DELETE_RANGE, TXN -> command;
+      case BODY_NOT_SET ->
+          throw new UnknownCommandException("the command has no body that this version supports");
+      default -> parse(encoded, false);
+    };
   }
 
-  private static KvCommand parse(Bytes encoded) {
-    CodedInputStream in = UnsafeByteOperations.unsafeWrap(encoded.toByteArray()).newCodedInput();
-    in.enableAliasing(true);
+  private static KvCommand parse(Bytes encoded, boolean sharesArray) {
+    CodedInputStream in = encoded.readWith(UnsafeByteOperations::unsafeWrap).newCodedInput();
+    in.enableAliasing(sharesArray);
     in.setRecursionLimit(NESTING_MAX);
     try {
       KvCommand command = KvCommand.parseFrom(in);

@@ -153,6 +153,9 @@ public final class MvccWriter {
 
   /** Deletes a range in key order, passes the deleted keys to {@code deletedKvs}, and returns their number. */
   public long deleteRange(ByteString key, ByteString end, @Nullable Consumer<KeyValue> deletedKvs) {
+    if (end.isEmpty()) {
+      return deleteAll(List.of(key), deletedKvs);
+    }
     List<ByteString> keys = new ArrayList<>();
     try (VersionCursor cursor = reader().latest(key, end, Direction.UP)) {
       while (cursor.next()) {
@@ -194,14 +197,14 @@ public final class MvccWriter {
   private void append(EventRow event, @Nullable VersionRow prev) {
     HistoryPosition position = nextPosition();
     changes++;
-    rows.putEvent(position, event);
+    EventRow stored = rows.putEvent(position, event);
     if (event.isIndexed() && prev != null) {
       rows.put(
           Tables.index(event.key(), position.revision(), position.sub()),
           prev.withoutInlineValue().encode());
     }
     if (fitsInMemory()) {
-      addEvent(event, prev);
+      addEvent(stored, prev);
     }
   }
 

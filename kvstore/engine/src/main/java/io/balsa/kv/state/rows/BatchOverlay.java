@@ -48,9 +48,11 @@ public final class BatchOverlay implements OrderedReader {
     bytes += key.length + value.length;
   }
 
-  /** Adds an event to the history. */
-  public void putEvent(HistoryPosition position, EventRow event) {
-    put(Tables.log(position.revision(), position.sub()), event.encode());
+  /** Adds an event to the history. Returns an equal event that retains only its row, and not the command's array. */
+  public EventRow putEvent(HistoryPosition position, EventRow event) {
+    byte[] row = event.encode();
+    put(Tables.log(position.revision(), position.sub()), row);
+    return EventRow.decode(row);
   }
 
   public void delete(byte[] key) {

@@ -50,7 +50,7 @@ public final class TxnEvaluator {
     response.setHeader(ResponseHeader.getDefaultInstance());
     int paths = 0;
     for (RequestOp op : path.ops()) {
-      ResponseOp.Builder done = response.addResponsesBuilder();
+      ResponseOp.Builder done = ResponseOp.newBuilder();
       switch (op.getRequestCase()) {
         case REQUEST_RANGE -> done.setResponseRange(ops.range(op.getRequestRange()));
         case REQUEST_PUT -> done.setResponsePut(ops.put(op.getRequestPut()));
@@ -60,6 +60,7 @@ public final class TxnEvaluator {
         case REQUEST_NOT_SET ->
             throw new IllegalStateException("an empty operation passed validation");
       }
+      response.addResponses(done);
     }
     return response;
   }

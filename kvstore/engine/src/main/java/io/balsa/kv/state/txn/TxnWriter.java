@@ -59,7 +59,8 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     try {
       return isResponseDropped
           ? RangeResponse.getDefaultInstance()
-          : new RangeQuery(request).evaluate(writer.reader(), counter, this::growResponse);
+          : new RangeQuery(request.toBuilder().setKey(copyOf(request.getKey())).build())
+              .evaluate(writer.reader(), counter, this::growResponse);
     } catch (ResponseTooLargeException e) {
       dropResponse();
       return RangeResponse.getDefaultInstance();
@@ -82,7 +83,7 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     VersionRow prev = writer.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
     if (request.getPrevKv() && prev != null) {
-      KeyValue prevKv = writer.reader().keyValue(request.getKey(), prev);
+      KeyValue prevKv = writer.reader().keyValue(copyOf(request.getKey()), prev);
       if (reserve(prevKv)) {
         response.setPrevKv(prevKv);
       }
@@ -95,10 +96,15 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
     long deleted =
         writer.deleteRange(
-            request.getKey(),
+            request.getPrevKv() ? copyOf(request.getKey()) : request.getKey(),
             request.getRangeEnd(),
             request.getPrevKv() ? kv -> addPrevKv(response, kv) : null);
     return response.setHeader(header()).setDeleted(deleted).build();
+  }
+
+  /** Copies a key for a response, which would otherwise retain the array of the command. */
+  private static ByteString copyOf(ByteString key) {
+    return ByteString.copyFrom(key.asReadOnlyByteBuffer());
   }
 
   private void addPrevKv(DeleteRangeResponse.Builder response, KeyValue kv) {
