@@ -72,7 +72,7 @@ public final class WatchQueue implements AutoCloseable {
 
   /**
    * Asks for a response with the current revision. The member sends it when it has sent all earlier events. The request
-   * is lost if the watch reconnects, so repeat it when {@link #poll} returns null.
+   * is lost if the watch reconnects, so repeat it when {@link #poll} returns null. Responses with later revisions may follow.
    */
   public void requestProgress() {
     watch.send(

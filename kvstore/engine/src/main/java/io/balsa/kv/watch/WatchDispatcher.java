@@ -73,13 +73,12 @@ final class WatchDispatcher {
   private final EventSource source;
   private final WatchConfig config;
   private final LongFunction<ResponseHeader> headers;
+  private final ProgressReporter progress;
   private final WatcherIndex index = new WatcherIndex();
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
   /** Streams with unsynced watchers and room for history events, in the order in which they are served. */
   private final Deque<WatchStream> historyQueue = new ArrayDeque<>();
-
-  private final Set<WatchStream> awaitingProgress = new LinkedHashSet<>();
 
   /** The number of watchers on all streams. Any thread may read it. */
   private final AtomicInteger watcherCount = new AtomicInteger();
@@ -95,10 +94,15 @@ final class WatchDispatcher {
   /** The users and roles against which all watchers were last checked. */
   private AuthState checkedAuth = AuthState.INITIAL;
 
-  WatchDispatcher(EventSource source, WatchConfig config, LongFunction<ResponseHeader> headers) {
+  WatchDispatcher(
+      EventSource source,
+      WatchConfig config,
+      LongFunction<ResponseHeader> headers,
+      ProgressReporter progress) {
     this.source = source;
     this.config = config;
     this.headers = headers;
+    this.progress = progress;
     this.position = source.currentRevision();
   }
 
@@ -116,10 +120,7 @@ final class WatchDispatcher {
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(stream, request.getCreateRequest(), owner);
       case CANCEL_REQUEST -> cancel(stream, request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> {
-        stream.progressRevision = source.currentRevision();
-        awaitingProgress.add(stream);
-      }
+      case PROGRESS_REQUEST -> progress.onRequest(stream, source.currentRevision());
       case REQUESTUNION_NOT_SET -> {} // Unknown requests of newer clients are ignored, as in etcd.
     }
     stream.pullRequest();
@@ -146,7 +147,7 @@ final class WatchDispatcher {
 
   private void remove(WatchStream stream) {
     streams.remove(stream);
-    awaitingProgress.remove(stream);
+    progress.remove(stream);
     for (Watcher watcher : List.copyOf(stream.watchers.values())) {
       remove(watcher);
     }
@@ -445,6 +446,7 @@ final class WatchDispatcher {
   /** Sends events to a watcher. Returns the size of the response in bytes. */
   private long deliver(Watcher watcher, ResponseHeader header, List<Event> events) {
     watcher.hasSentEvents = true;
+    watcher.lastEventRevision = events.get(events.size() - 1).getKv().getModRevision();
     WatchResponse whole =
         WatchResponse.newBuilder()
             .setHeader(header)
@@ -553,33 +555,8 @@ final class WatchDispatcher {
 
   // ---- progress ----
 
-  /** Answers the progress requests of all streams that have received all earlier events. */
   void sendProgressResponses() {
-    awaitingProgress.removeIf(this::trySendProgress);
-  }
-
-  private boolean trySendProgress(WatchStream stream) {
-    if (stream.watchers.isEmpty()) {
-      return true;
-    }
-    if (stream.unsyncedCount > 0 || position < stream.progressRevision) {
-      return false;
-    }
-    boolean anyAhead = false;
-    for (Watcher watcher : stream.watchers.values()) {
-      if (watcher.startRevision > stream.progressRevision) {
-        return true; // As in etcd, a watch that starts in the future prevents the response.
-      }
-      // If the watcher has received events after the position, the response must wait. Otherwise, a
-      // client that resumes from the position would receive these events twice.
-      anyAhead |= watcher.nextRevision > position + 1;
-    }
-    if (anyAhead) {
-      return false;
-    }
-    stream.send(
-        WatchResponse.newBuilder().setHeader(headers.apply(position)).setWatchId(-1).build());
-    return true;
+    progress.report(position);
   }
 
   /** Sends progress notifications to idle watchers that requested them. */

@@ -76,7 +76,8 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.config = config;
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax(), () -> lane.execute(this::step));
-    this.core = new WatchDispatcher(source, config, headers);
+    ProgressReporter progress = new ProgressReporter(headers, lane, nanoClock, inbox::wake);
+    this.core = new WatchDispatcher(source, config, headers, progress);
     this.lane = lane;
   }
 

@@ -47,8 +47,11 @@ public final class WatchStream {
 
   int unsyncedCount;
 
-  /** The revision that all watchers must reach before the requested progress response is sent. */
+  /** The revision at the latest progress request or response. No later progress response may be older. */
   long progressRevision;
+
+  /** The time of the latest progress request. */
+  long progressRequestNanos;
 
   private final Deque<WatchResponse> outbox = new ArrayDeque<>();
   private long outboxBytes;

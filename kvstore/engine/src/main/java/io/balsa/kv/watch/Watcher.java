@@ -53,6 +53,9 @@ final class Watcher {
   /** Whether events were sent since the last progress notification. */
   boolean hasSentEvents;
 
+  /** The revision of the last event that was sent; 0 before the first. */
+  long lastEventRevision;
+
   Watcher(
       WatchStream stream,
       long id,

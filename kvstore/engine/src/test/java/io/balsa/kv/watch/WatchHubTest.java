@@ -48,7 +48,7 @@ class WatchHubTest {
         config,
         revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
         runtime.lane("hub"),
-        () -> history.reads() * nanosPerRead,
+        () -> runtime.nanoTime() + history.reads() * nanosPerRead,
         new ClientMemory(
             responseMemory,
             MemoryBudget.UNLIMITED,
@@ -167,11 +167,12 @@ class WatchHubTest {
   void watchWithFutureStartRevisionSendsNothingBeforeIt() {
     create("a", request -> request.setStartRevision(4).setProgressNotify(true));
     write(history.put("a", "2"));
+    requestProgress();
+    runtime.advance(Duration.ofSeconds(1));
     write(history.put("a", "3"));
     hub.start();
     runtime.advance(Duration.ofMinutes(11));
     runHub();
-    requestProgress();
     assertThat(sink.responses).hasSize(1);
     write(history.put("a", "4"));
     assertThat(last().getEvents(0).getKv().getValue().toStringUtf8()).isEqualTo("4");
@@ -376,6 +377,91 @@ class WatchHubTest {
     assertThat(last().getHeader().getRevision()).isEqualTo(2501);
     assertThat(sink.responses.stream().mapToInt(WatchResponse::getEventsCount).sum())
         .isEqualTo(2500);
+  }
+
+  private List<Long> progress() {
+    return sink.responses.stream()
+        .filter(response -> response.getWatchId() == -1)
+        .map(response -> response.getHeader().getRevision())
+        .toList();
+  }
+
+  private void putAfter(long millis, String key) {
+    runtime.advance(Duration.ofMillis(millis));
+    write(history.put(key, "x"));
+  }
+
+  @Test
+  void progressFollowsRevisionOnlyShortlyAfterRequest() {
+    create("a", request -> request.setProgressNotify(true));
+    putAfter(0, "other");
+    putAfter(10, "other");
+    requestProgress();
+    putAfter(0, "other");
+    putAfter(100, "other");
+    putAfter(10, "other");
+    assertThat(progress()).containsExactly(3L, 4L, 5L);
+  }
+
+  @Test
+  void progressUpdatesAreCoalescedButAnswersAreNot() {
+    create("a", request -> request);
+    requestProgress();
+    for (int i = 0; i < 10; i++) {
+      putAfter(0, "other");
+    }
+    assertThat(progress()).containsExactly(1L, 2L);
+    runtime.advance(Duration.ofMillis(3));
+    requestProgress();
+    assertThat(progress()).containsExactly(1L, 2L, 11L, 11L);
+  }
+
+  @Test
+  void allStreamsShareOneProgressUpdatePerMillisecond() {
+    for (int i = 0; i < 20; i++) {
+      stream = open(sink);
+      create("a", request -> request);
+      requestProgress();
+    }
+    for (int i = 0; i < 100; i++) {
+      putAfter(1, "other");
+    }
+    assertThat(progress()).hasSize(20 + 100);
+  }
+
+  @Test
+  void eventReplacesProgressUpdateIfAllWatchersReceiveIt() {
+    create("a", request -> request);
+    requestProgress();
+    putAfter(10, "a");
+    putAfter(10, "a");
+    assertThat(progress()).containsExactly(1L);
+    create("b", request -> request);
+    putAfter(10, "a");
+    assertThat(progress()).endsWith(4L);
+  }
+
+  @Test
+  void progressUpdatesDoNotPileUpForSlowClient() {
+    create("a", request -> request);
+    sink.setCredit(0);
+    requestProgress();
+    putAfter(10, "other");
+    putAfter(10, "other");
+    sink.setCredit(Long.MAX_VALUE);
+    stream.onReady();
+    runHub();
+    assertThat(progress()).containsExactly(1L, 3L);
+  }
+
+  @Test
+  void progressBeginsJustBeforeStartRevision() {
+    create("a", request -> request.setStartRevision(4));
+    requestProgress();
+    putAfter(10, "other");
+    putAfter(10, "other");
+    requestProgress();
+    assertThat(progress()).containsExactly(3L, 3L);
   }
 
   @Test

@@ -221,11 +221,16 @@ final class ServerPair implements AutoCloseable {
     balsa.watch(operation.stream(), request, newest, compacted);
   }
 
-  /** Both servers ignore the request if the stream has no watch, or one with a future start revision. */
+  /** etcd ignores the request if the stream has no watch, or one with a future start revision. */
   private Optional<Difference> progress(int step, Operation operation) {
     Map<Long, Long> active = activeWatches.get(operation.stream());
+    boolean isIgnored =
+        active.isEmpty() || active.values().stream().anyMatch(start -> start > newest);
+    for (Client client : List.of(etcd, balsa)) {
+      client.transcript(operation.stream()).expectProgress(isIgnored ? Long.MAX_VALUE : newest);
+    }
     send(operation);
-    if (active.isEmpty() || active.values().stream().anyMatch(start -> start > newest)) {
+    if (isIgnored) {
       return Optional.empty();
     }
     return await(

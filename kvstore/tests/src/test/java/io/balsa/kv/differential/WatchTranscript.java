@@ -33,6 +33,9 @@ final class WatchTranscript implements StreamObserver<WatchResponse> {
   private final List<Long> created = new ArrayList<>();
   private long newestProbe;
 
+  /** Progress responses below this revision are ignored, because Balsa sends several for one request. */
+  private long expectedProgress;
+
   /**
    * @param normalize replaces server-specific values
    * @param signal notified of every response
@@ -47,10 +50,20 @@ final class WatchTranscript implements StreamObserver<WatchResponse> {
     synchronized (signal) {
       if (response.getWatchId() >= FIRST_PROBE) {
         newestProbe = response.getEventsCount() > 0 ? response.getWatchId() : newestProbe;
-      } else {
+      } else if (response.getWatchId() != -1 || response.getCreated() || response.getCanceled()) {
+        record(response);
+      } else if (response.getHeader().getRevision() >= expectedProgress) {
+        expectedProgress = Long.MAX_VALUE;
         record(response);
       }
       signal.notifyAll();
+    }
+  }
+
+  /** Records only the first progress response that reaches the revision. */
+  void expectProgress(long revision) {
+    synchronized (signal) {
+      expectedProgress = revision;
     }
   }
 

@@ -35,6 +35,8 @@ final class CheckedStream {
   /** The revision that a progress response has yet to reach; 0 if none is owed. */
   private long progressOwed;
 
+  private boolean hasRequestedProgress;
+
   /** @param revision the member's revision when it received the request */
   private record Creation(WatchCreateRequest request, long revision) {}
 
@@ -50,16 +52,18 @@ final class CheckedStream {
     } else if (request.hasCancelRequest()) {
       cancellations.add(request.getCancelRequest().getWatchId());
     } else if (request.hasProgressRequest()) {
+      hasRequestedProgress = true;
       progressOwed = member.currentRevision();
     }
     excuseProgress();
   }
 
-  /** As in etcd, a stream gets no progress response without a watch, or with one that starts in the future. */
+  /** A stream gets no progress response without a watch, or with one that starts after the next revision. */
   private void excuseProgress() {
     if (watchers.isEmpty()
-        || startRevisions.values().stream().anyMatch(start -> start > progressOwed)
-        || creations.stream().anyMatch(next -> next.request().getStartRevision() > progressOwed)) {
+        || startRevisions.values().stream().anyMatch(start -> start > progressOwed + 1)
+        || creations.stream()
+            .anyMatch(next -> next.request().getStartRevision() > progressOwed + 1)) {
       progressOwed = 0;
     }
   }
@@ -71,6 +75,7 @@ final class CheckedStream {
     if (response.getCreated()) {
       onCreated(creations.remove(), response);
     } else if (id == NO_WATCH) {
+      check(hasRequestedProgress, "the stream has never requested progress");
       watchers.values().forEach(watcher -> watcher.onProgress(revision));
       progressOwed = revision >= progressOwed ? 0 : progressOwed;
     } else {
