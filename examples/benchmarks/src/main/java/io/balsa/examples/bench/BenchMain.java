@@ -1,8 +1,8 @@
 package io.balsa.examples.bench;
 
 import io.balsa.examples.bench.failover.FailoverCommand;
+import io.balsa.examples.bench.fresh.FreshCommand;
 import io.balsa.examples.bench.kubernetes.KubernetesCommand;
-import io.balsa.examples.bench.kv.FreshCommand;
 import io.balsa.examples.bench.kv.KvCommand;
 import io.balsa.examples.bench.log.LogCommand;
 import io.balsa.examples.bench.micro.MicroCommand;

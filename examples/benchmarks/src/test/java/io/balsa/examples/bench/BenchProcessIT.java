@@ -20,7 +20,8 @@ class BenchProcessIT {
   @TempDir Path temporary;
 
   @ParameterizedTest
-  @ValueSource(strings = {"log", "raft", "kv", "kubernetes", "failover", "recovery", "micro"})
+  @ValueSource(
+      strings = {"log", "raft", "kv", "fresh", "kubernetes", "failover", "recovery", "micro"})
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 

@@ -3,6 +3,7 @@ package io.balsa.examples.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
+import io.balsa.examples.bench.fresh.FreshCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,6 +42,7 @@ class KvBenchProcessIT {
         temporary,
         "kv",
         "--target=balsa",
+        "--members=2",
         "--only=put",
         "--clients=1",
         "--seconds=0.5",
@@ -49,23 +51,25 @@ class KvBenchProcessIT {
 
     String name = "put-1-clients-256-bytes-balsa-";
     assertThat(profiles.resolve(name + "threads.txt")).content().contains("%  kv-client");
-    for (String member : List.of("n1", "n2", "n3")) {
+    for (String member : List.of("n1", "n2")) {
       assertThat(RecordingFile.readAllEvents(profiles.resolve(name + member + ".jfr")))
           .isNotEmpty();
     }
   }
 
   @Test
-  void freshRunsBothWorkloads() throws IOException {
-    List<JsonObject> lines = QuickBench.run(temporary, "fresh", "--target=balsa");
+  void freshRunsTheQuietLoadAndAllPhases() throws IOException {
+    List<JsonObject> lines =
+        QuickBench.run(
+            temporary, "fresh", "--target=balsa", "--members=1", "--only=quiet,lifecycle");
 
-    assertThat(lines)
-        .extracting(line -> line.get("workload").getAsString())
-        .containsExactly("busy", "quiet");
+    assertThat(lines.subList(0, 12))
+        .extracting(line -> line.get("calls").getAsInt())
+        .containsExactly(250, 32, 32, 320, 320, 320, 320, 320, 320, 12, 12, 320);
     assertThat(lines)
         .allMatch(
-            line -> QuickBench.positive(line, "calls") && line.get("errors").getAsLong() == 0);
-    assertThat(lines.get(1).get("calls").getAsLong()).isEqualTo(250);
+            line -> QuickBench.positive(line, "perSecond") && line.get("errors").getAsLong() == 0);
+    assertThat(lines.get(12).get("case").getAsString()).isEqualTo(FreshCommand.MEAN);
   }
 
   @Test
@@ -75,6 +79,7 @@ class KvBenchProcessIT {
             temporary,
             "kubernetes",
             "--target=balsa",
+            "--members=1",
             "--nodes=40",
             "--clients=8",
             "--seconds=0.3",

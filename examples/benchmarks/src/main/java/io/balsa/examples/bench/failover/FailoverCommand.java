@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failover",
     description = {
-      "Stops the leader of a three-member cluster with SIGKILL, SIGSTOP or SIGTERM while four"
+      "Stops the leader of a new three-member cluster with SIGKILL, SIGSTOP or SIGTERM while four"
           + " clients write to each member. Alternates between Balsa and etcd. Both use heartbeats"
           + " of 100 ms and an election timeout of 1 s."
     },
@@ -74,28 +74,24 @@ public final class FailoverCommand extends BenchCommand {
 
   @Override
   protected void measure(Report report) {
-    List<Subject> subjects = new ArrayList<>();
-    for (String target : targets.chosenWithoutTls(report)) {
-      report.progress("starting " + target);
-      Subject subject = Subject.open(target, FLAGS);
-      atEnd(subject::close);
-      subjects.add(subject);
+    List<String> systems = targets.chosenWithoutTls(report);
+    if (!isQuick()) {
+      report.progress("warming up the load generator");
+      systems.forEach(system -> strike(Fault.STOP, system));
     }
     report.begin(COLUMNS);
     for (Fault fault : faults) {
-      measure(report, fault, subjects);
+      measure(report, fault, systems);
     }
   }
 
-  private void measure(Report report, Fault fault, List<Subject> subjects) {
+  private void measure(Report report, Fault fault, List<String> systems) {
     Map<String, List<Outage>> outages = new LinkedHashMap<>();
     int count = chosen(tries, 2, 20);
     for (int i = 1; i <= count; i++) {
-      for (Subject subject : subjects) {
-        report.progress(fault + " " + i + " of " + count + ": " + subject.name());
-        outages
-            .computeIfAbsent(subject.name(), name -> new ArrayList<>())
-            .add(strike(fault, subject.ownCluster()));
+      for (String system : systems) {
+        report.progress(fault + " " + i + " of " + count + ": " + system);
+        outages.computeIfAbsent(system, name -> new ArrayList<>()).add(strike(fault, system));
       }
     }
     List<Row> rows = new ArrayList<>();
@@ -113,6 +109,12 @@ public final class FailoverCommand extends BenchCommand {
             Row.medians(millis.stream().map(each -> new Row().with("medianMillis", each)).toList()))
         .with("maxMillis", millis.stream().mapToDouble(m -> m).max().orElse(Double.NaN))
         .with("failed", outages.stream().mapToLong(Outage::failed).average().orElse(0));
+  }
+
+  private static Outage strike(Fault fault, String system) {
+    try (Subject subject = Subject.open(system, FLAGS)) {
+      return strike(fault, subject.ownCluster());
+    }
   }
 
   private static Outage strike(Fault fault, Cluster cluster) {
@@ -134,7 +136,6 @@ public final class FailoverCommand extends BenchCommand {
       cluster.runFor(AFTER);
       Outage outage = Outage.of(load.attempts(), leader.number(), from, System.nanoTime());
       leader.process().resume();
-      cluster.startAll();
       load.stop();
       return outage;
     }

@@ -60,8 +60,4 @@ final class CallMix {
     }
     return Kind.values()[kind];
   }
-
-  int anyOf(int count) {
-    return random.nextInt(count);
-  }
 }

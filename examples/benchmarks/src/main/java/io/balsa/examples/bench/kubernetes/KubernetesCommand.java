@@ -6,7 +6,6 @@ import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.kv.testkit.process.HarnessException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,9 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "kubernetes",
     description = {
-      "Makes the calls of Kubernetes' API servers to three members on this machine. Alternates"
+      "Makes the calls of Kubernetes 1.38 to three members on this machine. Alternates"
           + " between Balsa and etcd if etcd is installed. Needs no programs of Kubernetes. The"
-          + " objects have typical sizes and the storage format of Kubernetes. etcd runs with GOGC=400,"
+          + " objects have typical sizes and can't be compressed. etcd runs with GOGC=400,"
           + " unless this variable is set."
     },
     footerHeading = "%nFigures (medians of the rounds):%n",
@@ -161,12 +160,6 @@ public final class KubernetesCommand extends ComparisonCommand {
     }
     for (int first = 0; first < rows.size(); first += systems) {
       report.compare(rows.subList(first, first + systems));
-    }
-  }
-
-  private static void atLeast(String option, int value, int minimum) {
-    if (value < minimum) {
-      throw new HarnessException(option + " must be at least " + minimum + ", not " + value);
     }
   }
 }

@@ -87,7 +87,7 @@ record MixWorkload(SimulatedClusters clusters, int clients, int apiServers) impl
         case RENEW_LEASE -> cluster.update(Resource.LEASE, store, written);
         case UPDATE_NODE -> cluster.update(Resource.NODE, store, written);
         case WRITE_POD -> cluster.advancePod(store, written);
-        case READ_POD -> store.get(Resource.POD.key(mix.anyOf(cluster.size().pods())), reply);
+        case READ_POD -> store.checkRevision(Resource.POD, reply);
         case CREATE_EVENT -> cluster.createEvent(store, reply);
         case LIST_PODS ->
             ObjectList.all(

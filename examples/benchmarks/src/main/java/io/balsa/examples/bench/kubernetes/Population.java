@@ -103,7 +103,7 @@ final class Population {
   private TxnRequest puts(Batch batch) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (int i = batch.from(); i < batch.to(); i++) {
-      ByteString value = cluster.value(batch.resource(), i);
+      ByteString value = cluster.value(batch.resource());
       PutRequest.Builder put =
           PutRequest.newBuilder().setKey(batch.resource().key(i)).setValue(value);
       if (batch.resource() == Resource.EVENT) {

@@ -6,11 +6,11 @@ import java.util.Locale;
 
 /** The resources that most objects and calls belong to, with the size of a typical object. */
 enum Resource {
-  NODE("minions", "v1", "Node", 8_000, true),
-  LEASE("leases/kube-node-lease", "coordination.k8s.io/v1", "Lease", 450, true),
-  POD("pods", "v1", "Pod", 5_000, true),
+  NODE("minions", 8_000, true),
+  LEASE("leases/kube-node-lease", 450, true),
+  POD("pods", 5_000, true),
   /** API servers don't cache events, so they neither list nor watch them at their start. */
-  EVENT("events", "v1", "Event", 800, false);
+  EVENT("events", 800, false);
 
   /** Further resources that API servers watch. They have no objects in the benchmark. */
   static final List<String> OTHERS =
@@ -53,18 +53,14 @@ enum Resource {
   private static final int NAMESPACES = 50;
   private static final int INDEX_DIGITS = 7;
 
-  final String apiVersion;
-  final String kind;
   final int bytes;
   final boolean isCached;
   private final ByteString prefix;
   private final String namePrefix;
 
-  Resource(String folder, String apiVersion, String kind, int bytes, boolean isCached) {
+  Resource(String folder, int bytes, boolean isCached) {
     this.prefix = prefix(folder);
-    this.namePrefix = kind.toLowerCase(Locale.ROOT) + "-";
-    this.apiVersion = apiVersion;
-    this.kind = kind;
+    this.namePrefix = name().toLowerCase(Locale.ROOT) + "-";
     this.bytes = bytes;
     this.isCached = isCached;
   }
@@ -78,11 +74,11 @@ enum Resource {
     return prefix;
   }
 
-  String namespace(int index) {
+  private String namespace(int index) {
     return this == NODE || this == LEASE ? "" : "team-" + index % NAMESPACES;
   }
 
-  String name(int index) {
+  private String name(int index) {
     String digits = Integer.toString(index);
     return namePrefix + "0".repeat(Math.max(0, INDEX_DIGITS - digits.length())) + digits;
   }

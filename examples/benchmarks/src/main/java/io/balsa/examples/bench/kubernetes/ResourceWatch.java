@@ -1,8 +1,7 @@
 package io.balsa.examples.bench.kubernetes;
 
-import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.AsyncCall;
-import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchProgressRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.grpc.ClientCall;
@@ -10,32 +9,23 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.util.function.Consumer;
 
-/** The watch of one resource by one API server, with previous values and progress notifications. */
+/** The watch of one resource by one API server, with progress notifications. */
 final class ResourceWatch {
   private final ClientCall<WatchRequest, WatchMessage> call;
   private final Consumer<WatchMessage> onMessage;
   private final Consumer<String> onFailure;
   private boolean isClosed;
 
-  /** @param startRevision the revision of the first event, or 0 for the next one */
   ResourceWatch(
       ManagedChannel channel,
-      ByteString prefix,
-      long startRevision,
+      WatchCreateRequest.Builder request,
       Consumer<WatchMessage> onMessage,
       Consumer<String> onFailure) {
     this.onMessage = onMessage;
     this.onFailure = onFailure;
     this.call = AsyncCall.open(channel, WatchMessage.WATCH, this::received, this::ended);
     call.sendMessage(
-        WatchRequest.newBuilder()
-            .setCreateRequest(
-                KeySpan.ofPrefix(prefix)
-                    .watch()
-                    .setStartRevision(startRevision)
-                    .setPrevKv(true)
-                    .setProgressNotify(true))
-            .build());
+        WatchRequest.newBuilder().setCreateRequest(request.setProgressNotify(true)).build());
   }
 
   /** Asks for the store's revision, as API servers do before they answer a consistent read from their cache. */

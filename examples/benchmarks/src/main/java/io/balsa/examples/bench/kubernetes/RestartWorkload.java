@@ -8,6 +8,7 @@ import io.balsa.examples.bench.kv.Subject;
 import io.balsa.examples.bench.kv.Tally;
 import io.balsa.examples.bench.kv.Workload;
 import io.balsa.examples.bench.report.Row;
+import io.balsa.kv.api.KeySpan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -135,8 +136,7 @@ record RestartWorkload(SimulatedClusters clusters, boolean afterWrites) implemen
       watches.add(
           new ResourceWatch(
               connections.of(connection),
-              prefix,
-              startRevision,
+              KeySpan.ofPrefix(prefix).watch().setStartRevision(startRevision),
               message -> {
                 if (message.isCreated()) {
                   ready("");

@@ -1,8 +1,10 @@
 package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
+import io.balsa.examples.bench.kv.Keys;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.function.LongFunction;
 
 /**
  * The objects of one store, as its API servers know them. Created by the benchmark's main thread, then used only on the
@@ -10,12 +12,12 @@ import java.util.Map;
  */
 final class SimulatedCluster {
   /** API servers attach many events to the same lease. */
-  private static final int EVENTS_PER_LEASE = 1_000;
+  static final int EVENTS_PER_LEASE = 1_000;
 
   static final long EVENT_SECONDS = 3_600;
 
   private final ClusterSize size;
-  private final ObjectEncoder encoder;
+  private final Map<Resource, LongFunction<ByteString>> values = new EnumMap<>(Resource.class);
   private final Map<Resource, ObjectTable> tables = new EnumMap<>(Resource.class);
 
   /** The stage of each pod's life. */
@@ -41,9 +43,8 @@ final class SimulatedCluster {
   /** The number of writes in the life of a pod, including its deletion. */
   static final int WRITES_PER_POD = Stage.values().length;
 
-  SimulatedCluster(ClusterSize size, ObjectEncoder encoder) {
+  SimulatedCluster(ClusterSize size) {
     this.size = size;
-    this.encoder = encoder;
     for (Resource resource : Resource.values()) {
       tables.put(resource, new ObjectTable(size.count(resource)));
     }
@@ -71,19 +72,28 @@ final class SimulatedCluster {
     return table;
   }
 
-  ByteString value(Resource resource, int index) {
-    return encoder.encode(resource, index, updates++);
+  /** Returns a value that can't be compressed, like an encrypted object. */
+  ByteString value(Resource resource) {
+    return values
+        .computeIfAbsent(resource, each -> Keys.differentValues(each.bytes))
+        .apply(updates++);
   }
 
   /** Updates the object that was written least recently. */
   void update(Resource resource, StoreCalls calls, StoreCalls.Reply reply) {
+    put(resource, value(resource), 0, calls, reply);
+  }
+
+  /** Like {@link #update}, with a given value and lease. Creates the object if it doesn't exist. */
+  void put(
+      Resource resource, ByteString value, long lease, StoreCalls calls, StoreCalls.Reply reply) {
     ObjectTable table = table(resource);
     int index = table.take();
     calls.put(
         resource.key(index),
-        value(resource, index),
+        value,
         table.revision(index),
-        0,
+        lease,
         (error, written) -> {
           table.release(index, written);
           ended(error, written, reply);
@@ -109,7 +119,7 @@ final class SimulatedCluster {
     }
     calls.put(
         Resource.POD.key(pod),
-        value(Resource.POD, pod),
+        value(Resource.POD),
         pods.revision(pod),
         0,
         (error, written) -> {
@@ -137,7 +147,7 @@ final class SimulatedCluster {
     int event = events++;
     calls.put(
         Resource.EVENT.key(event),
-        value(Resource.EVENT, event),
+        value(Resource.EVENT),
         0,
         eventLease,
         (error, written) -> ended(error, 0, reply));

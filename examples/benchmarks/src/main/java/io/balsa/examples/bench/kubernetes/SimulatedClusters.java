@@ -10,7 +10,6 @@ import java.util.Map;
 final class SimulatedClusters {
   private final ClusterSize size;
   private final Report report;
-  private final ObjectEncoder encoder = new ObjectEncoder();
   private final Map<String, SimulatedCluster> clusters = new HashMap<>();
 
   SimulatedClusters(ClusterSize size, Report report) {
@@ -25,7 +24,7 @@ final class SimulatedClusters {
         name -> {
           report.progress(
               name + ": creating " + size.nodes() + " nodes and " + size.pods() + " pods");
-          SimulatedCluster cluster = new SimulatedCluster(size, encoder);
+          SimulatedCluster cluster = new SimulatedCluster(size);
           Population.create(cluster, connections);
           return cluster;
         });

@@ -10,7 +10,6 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrpc;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
-import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
@@ -23,10 +22,17 @@ import java.util.function.Supplier;
 /** The calls that API servers make to their store. Replies arrive on the connections' thread. */
 final class StoreCalls {
   private final Supplier<ManagedChannel> channels;
+  private final boolean readsOnConflict;
 
-  /** @param channels supplies the connection for each call */
+  /** Makes the calls of Kubernetes 1.38, each on the next connection. */
   StoreCalls(Supplier<ManagedChannel> channels) {
+    this(channels, false);
+  }
+
+  /** @param readsOnConflict whether updates and deletions contain a range for the case that they fail, as before 1.38 */
+  StoreCalls(Supplier<ManagedChannel> channels, boolean readsOnConflict) {
     this.channels = channels;
+    this.readsOnConflict = readsOnConflict;
   }
 
   /** The end of a call. */
@@ -63,33 +69,34 @@ final class StoreCalls {
             .setResult(Compare.CompareResult.EQUAL)
             .setModRevision(knownRevision)
             .build();
-    TxnRequest txn =
-        TxnRequest.newBuilder()
-            .addCompare(unchanged)
-            .addSuccess(change)
-            .addFailure(
-                RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
-            .build();
+    TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(unchanged).addSuccess(change);
+    if (readsOnConflict && knownRevision != 0) {
+      txn.addFailure(RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)));
+    }
     Consumer<TxnResponse> onResponse =
         response -> {
           if (response.getSucceeded()) {
             reply.ended("", response.getHeader().getRevision());
           } else {
-            RangeResponse current = response.getResponses(0).getResponseRange();
-            reply.ended(
-                key.toStringUtf8() + " isn't at revision " + knownRevision,
-                current.getKvsCount() == 0 ? 0 : current.getKvs(0).getModRevision());
+            String conflict = key.toStringUtf8() + " isn't at revision " + knownRevision;
+            get(key, (error, current) -> reply.ended(conflict, current));
           }
         };
-    call(KVGrpc.getTxnMethod(), txn, onResponse, knownRevision, reply);
+    call(KVGrpc.getTxnMethod(), txn.build(), onResponse, knownRevision, reply);
   }
 
-  /** Reads an object. The reply contains 1 if it exists, otherwise 0. */
+  /** Reads a key without an object. The response tells an API server which revision its cache needs for a GET. */
+  void checkRevision(Resource resource, Reply reply) {
+    get(resource.prefix(), reply);
+  }
+
+  /** Reads an object. The reply contains its revision, or 0 if it doesn't exist. */
   void get(ByteString key, Reply reply) {
     call(
         KVGrpc.getRangeMethod(),
         RangeRequest.newBuilder().setKey(key).setLimit(1).build(),
-        response -> reply.ended("", response.getKvsCount()),
+        response ->
+            reply.ended("", response.getKvsCount() == 0 ? 0 : response.getKvs(0).getModRevision()),
         0,
         reply);
   }

@@ -2,6 +2,7 @@ package io.balsa.examples.bench.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.balsa.examples.bench.kv.Connections;
+import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.time.Duration;
@@ -71,7 +72,10 @@ final class WatchCaches implements AutoCloseable {
   private void open(int connection, ByteString prefix) {
     ResourceWatch stream =
         new ResourceWatch(
-            connections.of(connection), prefix, 0, this::receive, text -> failure = text);
+            connections.of(connection),
+            KeySpan.ofPrefix(prefix).watch(),
+            this::receive,
+            text -> failure = text);
     all.add(stream);
     if (prefix.equals(Resource.POD.prefix())) {
       ofPods.add(stream);

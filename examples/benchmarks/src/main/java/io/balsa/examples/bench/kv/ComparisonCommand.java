@@ -58,6 +58,12 @@ public abstract class ComparisonCommand extends BenchCommand {
       description = "The maximum number of connections (default: 30).")
   private int connectionsMax = 30;
 
+  @Option(
+      names = "--members",
+      paramLabel = "N",
+      description = "The size of new clusters (default: 3).")
+  private int members = Subject.MEMBERS;
+
   /**
    * A workload on one cluster.
    *
@@ -96,7 +102,7 @@ public abstract class ComparisonCommand extends BenchCommand {
     List<Subject> subjects = new ArrayList<>();
     for (String system : systems) {
       report.progress("starting " + system);
-      Subject subject = Subject.open(system, flags, etcdEnvironment);
+      Subject subject = Subject.open(system, members, flags, etcdEnvironment);
       atEnd(subject::close);
       subjects.add(subject);
     }
@@ -106,7 +112,9 @@ public abstract class ComparisonCommand extends BenchCommand {
   /** Runs the cases without measuring them, so that the JIT compiles the measured code. */
   protected final void warmUp(Report report, List<Case> cases) {
     Span span = new Span(Duration.ZERO, rounds.warmUp(isQuick()), () -> {});
-    var unused = report.alternate("warming up", 1, cases, each -> run(each, span));
+    if (!span.measured().isZero()) {
+      var unused = report.alternate("warming up", 1, cases, each -> run(each, span));
+    }
   }
 
   /** Returns the medians of each case, and then profiles the cases if {@code --profile} is given. */

@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 import java.util.function.LongFunction;
 
 /** Keys of eight bytes and incompressible values. Not thread-safe. */
-final class Keys {
+public final class Keys {
   private static final int PREFIX_SHIFT = 48;
   private static final int NOISE_BYTES = 1 << 20;
 
@@ -39,7 +39,7 @@ final class Keys {
   }
 
   /** Returns a function from a key's number to its value. Most values differ, also from their neighbours. */
-  static LongFunction<ByteString> differentValues(int bytes) {
+  public static LongFunction<ByteString> differentValues(int bytes) {
     ByteString noise = value(bytes + NOISE_BYTES);
     return number -> {
       int from = (int) (number * NOISE_STEP % NOISE_BYTES);

@@ -6,6 +6,7 @@ import io.balsa.kv.testkit.process.HarnessException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Measures the cost of operations. Must be created before the load starts, because the constructor syncs the disk. */
 public final class Meter {
@@ -55,6 +56,18 @@ public final class Meter {
       row.with("writtenBytes", (double) written / tally.allDone());
     }
     return row;
+  }
+
+  /** Measures a load that ends by itself. Doesn't wait for work that the servers have deferred. */
+  public static Row during(Supplier<Optional<Usage>> servers, Supplier<Tally> load) {
+    long before = servers.get().map(Usage::cpuMicros).orElse(0L);
+    long ownBefore = Usage.ownCpuMicros();
+    long start = System.nanoTime();
+    Tally tally = load.get();
+    Row row = tally.row((System.nanoTime() - start) / NANOS_PER_SECOND);
+    row.with("generatorMicros", (double) (Usage.ownCpuMicros() - ownBefore) / tally.allDone());
+    servers.get().ifPresent(after -> row.with(costs(before, after, tally.allDone())));
+    return row.with("calls", tally.allDone());
   }
 
   static Row costs(long cpuMicrosBefore, Usage after, long operations) {

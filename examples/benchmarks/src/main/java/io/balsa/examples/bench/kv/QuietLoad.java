@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.kv;
 
 import com.google.protobuf.ByteString;
+import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.testkit.process.Await;
@@ -16,7 +17,7 @@ import java.util.function.Supplier;
  * The load of a small cluster: 50 puts and 200 linearizable ranges a second, evenly spaced, and 20 watches, each of a
  * twentieth of the keys. All calls are made on the connections' thread.
  */
-final class QuietLoad {
+public final class QuietLoad {
   private static final Duration INTERVAL = Duration.ofMillis(4);
   private static final int CALLS_PER_PUT = 5;
   private static final int WATCHES = 20;
@@ -37,7 +38,7 @@ final class QuietLoad {
 
   private int started;
 
-  QuietLoad(Connections connections, Duration duration) {
+  private QuietLoad(Connections connections, Duration duration) {
     this.connections = connections;
     this.channels = connections.roundRobin();
     this.calls = Math.toIntExact(Math.max(1, duration.dividedBy(INTERVAL)));
@@ -45,8 +46,19 @@ final class QuietLoad {
     this.missingEvents = new CountDownLatch((calls + CALLS_PER_PUT - 1) / CALLS_PER_PUT);
   }
 
+  /** Measures new members. Their CPU time includes their start. */
+  public static Row measure(Subject subject, Duration duration) {
+    try (Connections connections = subject.connect(subject.endpoints().size())) {
+      QuietLoad load = new QuietLoad(connections, duration);
+      Row row = Meter.during(subject::usage, load::run);
+      subject.usage().ifPresent(usage -> row.with(Meter.costs(0, usage, load.calls)));
+      return row.with(load.tally.row(duration.toMillis() / 1e3))
+          .with("seconds", duration.toSeconds());
+    }
+  }
+
   /** Returns when all calls have ended and all events have arrived. The watches end with the connections. */
-  Tally run() {
+  private Tally run() {
     for (int i = 0; i < WATCHES; i++) {
       watch(i);
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The measured cluster: a new cluster of Balsa or etcd, or a cluster that is already running. Thread-safe. */
 public final class Subject implements AutoCloseable {
-  private static final int MEMBERS = 3;
+  public static final int MEMBERS = 3;
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   /** A member with much data takes long to start. */
@@ -47,6 +47,9 @@ public final class Subject implements AutoCloseable {
 
   private static Subject start(
       String name, ServerProgram program, int members, List<String> flags) {
+    if (members < 1) {
+      throw new HarnessException("a cluster needs at least one member");
+    }
     boolean tls = usesTls(name);
     Cluster cluster =
         Cluster.of(program)
@@ -80,17 +83,14 @@ public final class Subject implements AutoCloseable {
     return open(target, members, flags, Map.of());
   }
 
-  /** Like {@link #open(String, List)}, with additional environment variables for etcd. */
-  static Subject open(String target, List<String> flags, Map<String, String> etcdEnvironment) {
-    return open(target, MEMBERS, flags, etcdEnvironment);
-  }
-
-  private static Subject open(
-      String target, int members, List<String> flags, Map<String, String> etcdEnvironment) {
+  /** Like {@link #open(String, int, List)}, with additional environment variables for the members. */
+  public static Subject open(
+      String target, int members, List<String> flags, Map<String, String> environment) {
     return switch (target) {
-      case BALSA, BALSA + TLS -> start(target, ServerProgram.balsa(), members, flags);
+      case BALSA, BALSA + TLS ->
+          start(target, ServerProgram.balsa().withEnvironment(environment), members, flags);
       case ETCD, ETCD + TLS ->
-          start(target, ServerProgram.etcd().withEnvironment(etcdEnvironment), members, flags);
+          start(target, ServerProgram.etcd().withEnvironment(environment), members, flags);
       default -> at(target);
     };
   }

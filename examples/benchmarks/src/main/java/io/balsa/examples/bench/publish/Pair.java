@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.publish;
 
+import io.balsa.examples.bench.fresh.FreshCommand;
 import io.balsa.examples.bench.report.Row;
 import java.util.Locale;
 
@@ -10,8 +11,9 @@ record Pair(Row balsa, Row etcd) {
   enum Figure {
     RATE("perSecond", "Operations per second"),
     CPU("serverMicros", "CPU time per operation in µs"),
+    MEDIAN("p50Millis", "Median latency in ms"),
     LATENCY("p99Millis", "99th percentile of the latency in ms"),
-    MEMORY("residentMebibytes", "Memory of three members in MiB"),
+    MEMORY("residentMebibytes", "Memory of all servers in MiB"),
     OUTAGE("medianMillis", "Time without writes in ms");
 
     final String field;
@@ -28,9 +30,11 @@ record Pair(Row balsa, Row etcd) {
     String workload = balsa.text("workload") + balsa.text("fault");
     String label =
         switch (workload) {
-          case "busy" -> "first " + count(balsa, "seconds") + " s: put, 256 clients";
+          case "lifecycle" -> "new Kubernetes: " + balsa.text("case");
+          case "reads" -> "list through kube-apiserver, " + balsa.text("case");
+          case "warm" -> "after " + count(balsa, "warmUpSeconds") + " s: " + balsa.text("case");
           case "quiet" -> "first " + count(balsa, "seconds") + " s: 250 calls a second";
-          case "mix" -> "Kubernetes, " + count(balsa, "nodes") + " nodes";
+          case "mix" -> "calls of Kubernetes 1.38, " + count(balsa, "nodes") + " nodes";
           case "watch" -> "watch, " + count(balsa, "clients") + " watchers";
           case "kill" -> "leader killed (SIGKILL)";
           case "stop" -> "leader stopped (SIGTERM)";
@@ -44,6 +48,12 @@ record Pair(Row balsa, Row etcd) {
         };
     String errors = count(balsa, "errors") + " and " + count(etcd, "errors");
     return errors.equals("0 and 0") ? label : label + " (" + errors + " errors)";
+  }
+
+  /** Returns whether the case is one of several phases that another case sums up. */
+  boolean isPhase() {
+    return balsa.text("workload").equals("lifecycle")
+        && !balsa.text("case").equals(FreshCommand.MEAN);
   }
 
   /** Returns Balsa's figure divided by etcd's; NaN if the case lacks it. */

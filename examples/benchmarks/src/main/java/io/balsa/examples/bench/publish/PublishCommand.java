@@ -1,12 +1,15 @@
 package io.balsa.examples.bench.publish;
 
 import io.balsa.examples.bench.measure.Machine;
-import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
-import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
+import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -25,68 +28,129 @@ import picocli.CommandLine.Spec;
     name = "publish",
     mixinStandardHelpOptions = true,
     description =
-        "Compares Balsa with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md. Needs etcd and git on the PATH.")
+        "Compares the package with a Java runtime in kvstore/target/packages with etcd, and rewrites the figures of README.md and docs/reference/benchmarks.md after each part. A part that fails keeps its earlier results. Needs etcd, kube-apiserver, git and tar on the PATH.")
 public final class PublishCommand implements Callable<Integer> {
-  @Mixin private RoundOptions rounds = new RoundOptions();
   @Spec private CommandSpec command = CommandSpec.create();
 
-  @Option(names = "--render-only", description = "Use the results of the last run.")
+  @Option(
+      names = "--only",
+      paramLabel = "PART",
+      split = ",",
+      description = "The parts to measure: ${COMPLETION-CANDIDATES} (default: all).")
+  private List<Part> parts = List.of(Part.values());
+
+  @Option(
+      names = "--short",
+      description = "Fewer and shorter rounds: about 20 minutes instead of two hours.")
+  private boolean isShort;
+
+  @Option(
+      names = "--rounds",
+      paramLabel = "N",
+      description = "Rounds per case (default: 5; short: 3, or 1 for quiet and warm).")
+  private @Nullable Integer rounds;
+
+  @Option(names = "--render-only", description = "Use the existing results.")
   private boolean rendersOnly;
 
   @Override
   public Integer call() throws IOException {
     Path root = Trees.repository();
-    if (!rendersOnly && !measure(root)) {
-      return 1;
+    if (rendersOnly) {
+      new Pages(root).write();
+      return 0;
     }
-    for (Map.Entry<Path, String> file : new Pages(root).render().entrySet()) {
-      Files.writeString(file.getKey(), file.getValue());
-    }
-    return 0;
-  }
-
-  /** Returns the arguments of each benchmark. New members are measured for as long as the others warm up. */
-  private List<String> plan() {
-    int count = rounds.count(false);
-    long warmUp = Math.max(1, rounds.warmUp(false).toSeconds());
-    String times =
-        " --warm-up %s --rounds %s --seconds %s"
-            .formatted(warmUp, count, rounds.measured(false).toMillis() / 1e3);
-    return List.of(
-        "fresh --rounds " + count + " --seconds " + warmUp,
-        "kubernetes --only mix --nodes 1000" + times,
-        "kv --only put,range,watch --clients 1,100,256" + times,
-        "failover --faults kill,stop --tries " + 3 * count);
-  }
-
-  /** Replaces the results if all benchmarks succeed, and returns whether they did. */
-  private boolean measure(Path root) throws IOException {
-    Path json = Files.createTempFile("balsa-results-", ".jsonl");
+    Path archive = archive(root.resolve("kvstore/target/packages"));
+    Path dir = Trees.temporary("balsa-publish-");
     try {
-      Files.writeString(json, describeRun(root).toJson() + "\n");
-      for (String bench : plan()) {
-        List<String> arguments = new ArrayList<>(List.of(bench.split(" ")));
-        arguments.add("--json=" + json);
-        if (command.root().commandLine().execute(arguments.toArray(String[]::new)) != 0) {
-          return false;
-        }
-      }
-      Files.writeString(root.resolve(Pages.RESULTS), Files.readString(json));
-      return true;
+      Programs.run(
+          Programs.requireOnPath("tar"),
+          List.of("-xzf", archive.toString(), "--strip-components=1", "-C", dir.toString()));
+      measureParts(root, archive, dir);
+      return 0;
     } finally {
-      Files.delete(json);
+      Trees.delete(dir);
     }
   }
 
-  private Row describeRun(Path root) {
-    List<String> describe = List.of("-C", root.toString(), "describe", "--always", "--dirty");
-    return new Row()
-        .with("commit", Programs.run(Programs.requireOnPath("git"), describe).strip())
-        .with("machine", Machine.describe())
-        .with("balsa", versions(Path.of(ServerProgram.balsa().command().get(0)), "Balsa|Java"))
-        .with("etcd", versions(Programs.requireOnPath("etcd"), "etcd"))
-        .with("warmUpSeconds", Math.max(1, rounds.warmUp(false).toSeconds()))
-        .with("plan", String.join("\n", plan()));
+  private static Path archive(Path packages) {
+    File[] found = packages.toFile().listFiles((dir, name) -> name.endsWith("-linux-x64.tar.gz"));
+    if (found == null || found.length != 1) {
+      throw new HarnessException(
+          packages
+              + " must contain one balsa-VERSION-linux-x64.tar.gz: run ./mvnw -Ppackages -pl kvstore/packaging -am package -DskipTests");
+    }
+    return found[0].toPath();
+  }
+
+  private void measureParts(Path root, Path archive, Path dir) throws IOException {
+    PrintWriter out = command.commandLine().getOut();
+    Path server = dir.resolve("bin/balsa");
+    List<String> failed = new ArrayList<>();
+    for (Part part : parts) {
+      String arguments = part.arguments(isShort, rounds);
+      out.printf("%npart %d of %d: bench %s%n", parts.indexOf(part) + 1, parts.size(), arguments);
+      long start = System.nanoTime();
+      Path json = dir.resolve(part + ".jsonl");
+      Row run =
+          describeRun(root, server, part)
+              .with("package", archive.getFileName().toString())
+              .with("arguments", arguments);
+      Files.writeString(json, run.toJson() + "\n");
+      boolean succeeded = bench(root, server, arguments, json);
+      if (succeeded) {
+        Files.writeString(part.results(root), Files.readString(json));
+        new Pages(root).write();
+      } else {
+        failed.add(part.toString());
+      }
+      out.printf(
+          "%s: %s after %.0f s%n",
+          part, succeeded ? "published" : "failed", (System.nanoTime() - start) / 1e9);
+    }
+    if (!failed.isEmpty()) {
+      throw new HarnessException("repeat the failed parts with --only " + String.join(",", failed));
+    }
+  }
+
+  /** Runs a benchmark in its own JVM, with the package's default settings. Returns whether it succeeded. */
+  private static boolean bench(Path root, Path server, String arguments, Path json)
+      throws IOException {
+    ProcessBuilder bench = new ProcessBuilder(root.resolve("examples/bin/bench").toString());
+    bench.command().addAll(List.of(arguments.split(" ")));
+    bench.command().add("--json=" + json);
+    bench.environment().keySet().removeIf(name -> name.matches("BALSA_.*|ETCD_.*|JAVA_OPTS"));
+    bench.environment().putAll(Map.of("BALSA_SERVER", server.toString(), "BALSA_BUILD", "never"));
+    Process process = bench.inheritIO().start();
+    ExitHook hook = new ExitHook("stop-benchmark", process::destroy);
+    hook.register();
+    int status = Await.result(process::waitFor);
+    hook.remove();
+    return status == 0;
+  }
+
+  private static Row describeRun(Path root, Path server, Part part) {
+    // Earlier parts have changed the documents.
+    boolean isClean = git(root, "status --porcelain -uno -- :!docs :!*.md").isEmpty();
+    Row run =
+        new Row()
+            .with("commit", git(root, "describe --always") + (isClean ? "" : "-dirty"))
+            .with("machine", Machine.describe())
+            .with("balsa", versions(server, "Balsa|Java"))
+            .with("etcd", versions(Programs.requireOnPath("etcd"), "etcd"))
+            .with("jit", part == Part.WARM ? "full" : "default");
+    if (part == Part.READS) {
+      Programs.onPath("kube-apiserver")
+          .ifPresent(
+              api -> run.with("kubernetes", Programs.run(api, List.of("--version")).strip()));
+    }
+    return run;
+  }
+
+  private static String git(Path root, String arguments) {
+    return Programs.run(
+            new ProcessBuilder(("git " + arguments).split(" ")).directory(root.toFile()), "")
+        .strip();
   }
 
   private static String versions(Path server, String products) {

@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.report;
 
 import io.balsa.examples.bench.measure.Machine;
+import io.balsa.kv.testkit.process.HarnessException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -42,6 +43,13 @@ public abstract class BenchCommand implements Callable<Integer> {
   /** Returns the option's value if it is given, otherwise the default of a quick or full run. */
   protected final <T> T chosen(@Nullable T given, T quickly, T fully) {
     return given != null ? given : quick ? quickly : fully;
+  }
+
+  /** Refuses an option that is given and too small. */
+  protected static void atLeast(String option, @Nullable Integer value, int minimum) {
+    if (value != null && value < minimum) {
+      throw new HarnessException(option + " must be at least " + minimum + ", not " + value);
+    }
   }
 
   /** Runs the action after the benchmark, also if it fails. Later actions run first. */

@@ -73,14 +73,31 @@ public final class Report {
   /** Measures the systems in turn, because the speed of a machine varies. Returns the medians of each, in order. */
   public <S> List<Row> alternate(
       String title, int rounds, Collection<S> systems, Function<S, Row> measure) {
-    Map<S, List<Row>> results = new LinkedHashMap<>();
+    return alternateCases(title, rounds, systems, system -> List.of(measure.apply(system))).get(0);
+  }
+
+  /** Like {@link #alternate}, for rounds with a row for each of several cases. Returns the systems' medians for each case. */
+  public <S> List<List<Row>> alternateCases(
+      String title, int rounds, Collection<S> systems, Function<S, List<Row>> measure) {
+    if (rounds < 1) {
+      throw new HarnessException("the number of rounds must be at least 1");
+    }
+    Map<Integer, Map<S, List<Row>>> results = new LinkedHashMap<>();
     for (int round = 1; round <= rounds; round++) {
       for (S system : systems) {
         progress(title + ", round " + round + " of " + rounds + ": " + system);
-        results.computeIfAbsent(system, name -> new ArrayList<>()).add(measure.apply(system));
+        List<Row> cases = measure.apply(system);
+        for (int i = 0; i < cases.size(); i++) {
+          results
+              .computeIfAbsent(i, index -> new LinkedHashMap<>())
+              .computeIfAbsent(system, name -> new ArrayList<>())
+              .add(cases.get(i));
+        }
       }
     }
-    return results.values().stream().map(Row::medians).toList();
+    return results.values().stream()
+        .map(each -> each.values().stream().map(Row::medians).toList())
+        .toList();
   }
 
   public void progress(String text) {

@@ -3,6 +3,7 @@ package io.balsa.examples.bench.report;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.reflect.TypeToken;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,14 +22,16 @@ public final class Row {
     return row;
   }
 
-  /** Returns a row with the median of each figure, and the texts of the last round. */
+  /** Returns a row with the median of each figure, the sum of the errors, and the texts of the last round. */
   public static Row medians(List<Row> rounds) {
     Row row = new Row();
     rounds.forEach(row::with);
     for (String name : List.copyOf(row.fields.keySet())) {
       double[] sorted =
           rounds.stream().flatMapToDouble(round -> round.figure(name).stream()).sorted().toArray();
-      if (sorted.length > 0 && sorted[0] != sorted[sorted.length - 1]) {
+      if (name.equals("errors")) {
+        row.with(name, (long) Arrays.stream(sorted).sum());
+      } else if (sorted.length > 0 && sorted[0] != sorted[sorted.length - 1]) {
         row.with(name, (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2);
       }
     }

@@ -48,11 +48,12 @@ class ReportTest {
         Row.medians(
             List.of(
                 new Row().with("a", 3.0).with("b", 1.0),
-                new Row().with("a", 1.0).with("b", 2.0),
-                new Row().with("a", 100.0)));
+                new Row().with("a", 1.0).with("b", 2.0).with("errors", 0),
+                new Row().with("a", 100.0).with("errors", 2)));
 
     assertThat(medians.figure("a")).hasValue(3);
     assertThat(medians.figure("b")).hasValue(1.5);
+    assertThat(medians.figure("errors")).as("a median would hide errors").hasValue(2);
   }
 
   @Test

@@ -1,0 +1,45 @@
+package io.balsa.examples.bench.publish;
+
+import java.nio.file.Path;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** A benchmark whose results are published. Each has its own file, so it can be repeated without the others. */
+enum Part {
+  LIFECYCLE("fresh --only lifecycle", 3, ""),
+  READS("fresh --only reads", 3, "--through single,all --lists 100"),
+  QUIET("fresh --only quiet", 1, "--seconds 60"),
+  KUBERNETES("kubernetes --only mix --nodes 1000", 3, "--warm-up 8 --seconds 2"),
+  KV("kv --only put,range,watch --clients 1,100", 3, "--warm-up 4 --seconds 1.5"),
+  WARM("fresh --only warm", 1, "--warm-up 80"),
+  FAILOVER("failover --faults kill,stop", 3, "");
+
+  private static final int ROUNDS = 5;
+
+  private final String command;
+  private final int shortRounds;
+  private final String shortOptions;
+
+  Part(String command, int shortRounds, String shortOptions) {
+    this.command = command;
+    this.shortRounds = shortRounds;
+    this.shortOptions = shortOptions;
+  }
+
+  /** Returns the arguments of {@code bench}. */
+  String arguments(boolean isShort, @Nullable Integer rounds) {
+    int count = rounds != null ? rounds : isShort ? shortRounds : ROUNDS;
+    String arguments = command + (this == FAILOVER ? " --tries " : " --rounds ") + count;
+    return isShort ? (arguments + " " + shortOptions).strip() : arguments;
+  }
+
+  /** Returns the file with JSON lines: a description of the run, then Balsa's and etcd's row for each case. */
+  Path results(Path root) {
+    return root.resolve("docs/reference/benchmarks/" + this + ".jsonl");
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}
