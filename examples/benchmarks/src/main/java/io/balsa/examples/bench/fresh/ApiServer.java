@@ -8,18 +8,19 @@ import io.balsa.kv.testkit.process.ProcessRef;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.URI;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /** A kube-apiserver from the PATH, and one connection to it. Not thread-safe. */
 final class ApiServer implements AutoCloseable {
@@ -33,6 +34,7 @@ final class ApiServer implements AutoCloseable {
   private final Path log;
   private final ProcessRef process;
   private final ExitHook exitHook;
+  private @Nullable Socket connection;
 
   ApiServer(Path dir, String storeUrls) {
     CertificateAuthority authority = new CertificateAuthority(dir, "kubernetes");
@@ -65,7 +67,7 @@ final class ApiServer implements AutoCloseable {
   }
 
   private boolean isReady() {
-    Await.pause(Duration.ofMillis(200)); // Each attempt costs a TLS handshake.
+    Await.pause(Duration.ofMillis(200)); // Frequent checks would slow down the start.
     return call("/readyz", "").isEmpty() && call(NAMESPACE, "").isEmpty();
   }
 
@@ -76,29 +78,74 @@ final class ApiServer implements AutoCloseable {
   /** Posts the JSON, or makes a GET if it is empty. Returns the error, which is empty after a success. */
   String call(String path, String json) {
     try {
-      var http =
-          (HttpsURLConnection)
-              URI.create("https://" + FreePorts.HOST + ":" + port + path).toURL().openConnection();
-      http.setSSLSocketFactory(sockets);
-      http.setReadTimeout(TIMEOUT_MILLIS);
-      http.setRequestProperty("Authorization", "Bearer " + token);
-      http.setRequestProperty("Accept", "application/json");
-      if (!json.isEmpty()) {
-        http.setRequestProperty("Content-Type", "application/json");
-        http.setDoOutput(true);
-        http.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
+      if (connection == null) {
+        connection = sockets.createSocket(FreePorts.HOST, port);
+        connection.setTcpNoDelay(true);
+        connection.setSoTimeout(TIMEOUT_MILLIS);
       }
-      try (InputStream response = http.getInputStream()) {
-        response.transferTo(OutputStream.nullOutputStream());
-      }
-      return "";
+      String request =
+          (json.isEmpty() ? "GET " : "POST ")
+              + path
+              + " HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
+              + token
+              + "\r\nContent-Type: application/json\r\nContent-Length: "
+              + json.length()
+              + "\r\n\r\n"
+              + json;
+      connection.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      String status = skipResponse(new BufferedInputStream(connection.getInputStream()));
+      return status.startsWith("HTTP/1.1 2") ? "" : path + ": " + status;
     } catch (IOException e) {
+      disconnect();
       return e.toString();
     }
   }
 
+  /** Returns the status line. The JDK's HTTP clients would take CPU time from the servers while they are compiled. */
+  private static String skipResponse(InputStream in) throws IOException {
+    String status = line(in);
+    int length = -1;
+    for (String header = line(in); !header.isEmpty(); header = line(in)) {
+      if (header.startsWith("Content-Length: ")) {
+        length = Integer.parseInt(header.substring(header.indexOf(' ') + 1));
+      }
+    }
+    if (length >= 0) {
+      in.skipNBytes(length);
+      return status;
+    }
+    while (length != 0) { // Chunks, each followed by CR and LF.
+      length = Integer.parseInt(line(in), 16);
+      in.skipNBytes(length + 2L);
+    }
+    return status;
+  }
+
+  private static String line(InputStream in) throws IOException {
+    StringBuilder line = new StringBuilder();
+    for (int next = in.read(); next != '\n'; next = in.read()) {
+      if (next < 0) {
+        throw new EOFException("the connection was closed");
+      }
+      line.append((char) next);
+    }
+    return line.toString().strip();
+  }
+
+  private void disconnect() {
+    try {
+      if (connection != null) {
+        connection.close();
+      }
+    } catch (IOException e) {
+      // The connection is already broken.
+    }
+    connection = null;
+  }
+
   @Override
   public void close() {
+    disconnect();
     process.kill();
     var unused = process.awaitExit(Startup.PATIENCE);
     exitHook.remove();
