@@ -14,6 +14,7 @@
   <description>Measures Balsa and its peers: the only module that needs them, and JMH.</description>
 
   <properties>
+    <aeron.version>1.49.3</aeron.version>
     <jraft.version>1.4.1</jraft.version>
     <microraft.version>0.9</microraft.version>
     <ratis.version>3.3.0</ratis.version>
@@ -180,6 +181,12 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.aeron</groupId>
+      <artifactId>aeron-all</artifactId>
+      <version>${aeron.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.microraft</groupId>
@@ -390,6 +397,12 @@
                   <artifactId>slf4j-api</artifactId>
                   <version>${slf4j.version}</version>
                   <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>io.aeron</groupId>
+                  <artifactId>aeron-all</artifactId>
+                  <version>${aeron.version}</version>
+                  <outputDirectory>${project.build.directory}/dist/peers/aeron</outputDirectory>
                 </artifactItem>
                 <artifactItem>
                   <groupId>io.microraft</groupId>

@@ -16,6 +16,7 @@ enum Contender {
   BALSA_ROCKSDB("balsa, rocksdb", "", ""),
   SOFAJRAFT("sofajraft", "sofajraft", "jraft-core"),
   RATIS("ratis", "ratis", "ratis-server"),
+  AERON("aeron", "aeron", "aeron-all"),
   MICRORAFT("microraft*", "microraft", "microraft");
 
   private static final Pattern TRIAL_NEEDS =

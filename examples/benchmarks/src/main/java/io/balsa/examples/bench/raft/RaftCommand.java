@@ -29,6 +29,9 @@ import picocli.CommandLine.Option;
           + " of proposals in flight, the election timeout (one second for all) and snapshots. Only"
           + " MicroRaft takes snapshots, which are empty.",
       "",
+      "Aeron Cluster uses UDP, has longer timeouts, and is tuned for the number of processors. Its threads poll, so its"
+          + " CPU time includes waiting. --jvm=-Dbench.aeron.idle=NAME selects another idle strategy: spin, yield, backoff or sleep-ns.",
+      "",
       "* MicroRaft has neither a transport nor a store. Its nodes call each other without serialization, and its log is a"
           + " plain file that is flushed. Its figures show the cost of protocol and disk without a network, and aren't comparable."
     },
@@ -70,7 +73,7 @@ public final class RaftCommand extends BenchCommand {
       names = "--systems",
       paramLabel = "NAME",
       split = ",",
-      description = "balsa-file, balsa-rocksdb, sofajraft, ratis, microraft (default: all).")
+      description = "balsa-file, balsa-rocksdb, sofajraft, ratis, aeron, microraft (default: all).")
   private List<String> systems = Stream.of(Contender.values()).map(Contender::option).toList();
 
   @Option(

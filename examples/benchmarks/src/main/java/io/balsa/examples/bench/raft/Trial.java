@@ -34,6 +34,7 @@ final class Trial {
           "--add-opens=java.base/java.lang=ALL-UNNAMED",
           "--add-opens=java.base/java.nio=ALL-UNNAMED",
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+          "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
           "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml");
 
   /** The measured cases: every combination of a payload size and a number of proposals in flight. Immutable. */

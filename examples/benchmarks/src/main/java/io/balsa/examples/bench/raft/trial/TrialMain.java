@@ -87,6 +87,7 @@ public final class TrialMain {
       case "balsa-rocksdb" -> new BalsaTrio(true, dir, ports);
       case "sofajraft" -> new SofaTrio(dir, ports);
       case "ratis" -> new RatisTrio(dir, ports);
+      case "aeron" -> new AeronTrio(dir, ports.size());
       case "microraft" -> new MicroTrio(dir, ports);
       default -> throw new IllegalArgumentException(library);
     };
