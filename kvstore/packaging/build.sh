@@ -3,14 +3,14 @@
 #
 #   balsa-VERSION-linux-x64.tar.gz              contains a Java runtime
 #   balsa-VERSION-linux-x64-no-runtime.tar.gz   needs an installed Java, version 17 or newer
-#   balsa-VERSION-linux-x64-native.tar.gz       machine code that needs no Java; built if GraalVM is installed
+#   balsa-VERSION-linux-x64-native.tar.gz       machine code that needs no Java; built with -Ppackages,native
 #   balsa_VERSION_amd64.deb                     for Debian and Ubuntu; built if dpkg-deb is installed
 #   balsa-VERSION-linux-x64-image.tar           container image; built if mmdebstrap, umoci and jq are installed
 #   balsa-VERSION-linux-x64-native-image.tar    container image of the native package, with the tag VERSION-native
 #
-#   RUNTIME_JDK   JDK whose runtime the packages contain, version 25 or newer; default: the first such JDK in JAVA_HOME, on the PATH
-#                 and in /usr/lib/jvm
-#   GRAALVM_HOME  GraalVM, version 25 or newer; default: JAVA_HOME, or the native-image on the PATH
+#   RUNTIME_JDK        JDK whose runtime the packages contain, version 25 or newer; default: the first such JDK in JAVA_HOME, on the
+#                      PATH and in /usr/lib/jvm
+#   NATIVE_EXECUTABLE  the executable that the profile native has compiled; set by Maven
 set -eu
 
 version=$1
@@ -99,21 +99,10 @@ add_runtime() {
   set_times "$home"
 }
 
-# Prints the path of GraalVM's compiler, or nothing.
-find_native_image() {
-  for jdk in "${GRAALVM_HOME:-}" "${JAVA_HOME:-}"; do
-    if [ -x "$jdk/bin/native-image" ]; then
-      echo "$jdk/bin/native-image"
-      return
-    fi
-  done
-  command -v native-image || true
-}
-
 build_native() {
   native=$work/$name-native
   mkdir -p "$native/bin" "$native/lib"
-  "$packaging/native/build.sh" "$1" "$home" "$native/lib/balsa-native"
+  cp "$NATIVE_EXECUTABLE" "$native/lib/balsa-native"
   cp "$home/bin/balsa" "$home/bin/balsactl" "$native/bin/"
   cp -R "$home/lib/native" "$native/lib/"
   cp -R "$home/LICENSE" "$home/monitoring" "$native/"
@@ -138,12 +127,11 @@ find_jdk
 echo "packages: using the runtime of $jdk"
 copy_distribution
 archive "$packages/$name-no-runtime.tar.gz"
-native_image=$(find_native_image)
-if [ -n "$native_image" ]; then
-  build_native "$native_image"
+if [ -n "${NATIVE_EXECUTABLE:-}" ]; then
+  build_native
   archive "$packages/$name-native.tar.gz" "$name-native"
 else
-  echo "packages: skipped the native package, because GraalVM isn't installed"
+  echo "packages: skipped the native package, which needs GraalVM and -Ppackages,native"
 fi
 add_runtime
 archive "$packages/$name.tar.gz"
@@ -154,7 +142,7 @@ else
 fi
 if is_installed mmdebstrap umoci jq; then
   "$packaging/image/build.sh" "$home" "$version" "$packages"
-  [ -z "$native_image" ] || build_native_image
+  [ -z "${NATIVE_EXECUTABLE:-}" ] || build_native_image
 else
   echo "packages: skipped the container image, because mmdebstrap, umoci or jq isn't installed"
 fi

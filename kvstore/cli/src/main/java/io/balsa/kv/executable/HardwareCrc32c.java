@@ -18,7 +18,7 @@ import org.graalvm.word.WordFactory;
 final class HardwareCrc32c {
   private HardwareCrc32c() {}
 
-  /** Only {@code packaging/native/build.sh} links the C function. The executables of applications that embed the store lack it. */
+  /** Only the Maven profile {@code native} links the C function. The executables of applications that embed the store lack it. */
   static final class IsLinked implements BooleanSupplier {
     @Override
     public boolean getAsBoolean() {

@@ -5,7 +5,7 @@ import io.balsa.kv.daemon.BalsaMain;
 import java.io.IOException;
 
 /**
- * The main class of the executable that GraalVM builds (see {@code packaging/native/build.sh}). It contains both programs,
+ * The main class of the executable that GraalVM builds (the Maven profile {@code native}). It contains both programs,
  * because two executables would each contain the same libraries. The launchers select the program by the name of its main
  * class.
  */
