@@ -35,6 +35,8 @@ final class MemberTraining {
   /** Enough for the JVM to compile each method that runs for every second key. Older JVMs record only classes. */
   private static final int KEYS = Runtime.version().feature() >= 25 ? 100 : 2;
 
+  private static final long LEADER_MILLIS = 500;
+
   private final Path dir;
   private final LoopbackPorts ports = LoopbackPorts.reserve(Collections.nCopies(13, 0));
 
@@ -82,9 +84,22 @@ final class MemberTraining {
       client.environment().remove("BALSA_TRAINING");
       InitializedClasses classes = new InitializedClasses(dir.resolve("classes.log"));
       classes.start();
-      runClient(ApplicationCalls.class, client);
+      Process calls = startClient(ApplicationCalls.class, client);
+      while (!calls.waitFor(LEADER_MILLIS, TimeUnit.MILLISECONDS)) {
+        transferLeadership(List.of(x, y, z));
+      }
+      awaitSuccess(calls);
       return classes.stop();
     }
+  }
+
+  /** Writes wait during a transfer, so none of its classes should have to be loaded then. A failed transfer is harmless. */
+  private static void transferLeadership(List<KvServer> members) {
+    members.stream()
+        .map(KvServer::node)
+        .filter(node -> node.status().isLeader())
+        .findFirst()
+        .ifPresent(leader -> leader.transferLeadership().exceptionally(failure -> null).join());
   }
 
   private void serveOperators(String balsactl) throws Exception {
@@ -108,13 +123,14 @@ final class MemberTraining {
       String secured =
           "--cacert=%s\n--cert=%s\n--key=%s\n--endpoints=".formatted(chain, chain, key);
       try (InputStream events = openHttp(plain + "/v3/watch", WATCH)) {
-        runClient(
-            ClientTraining.class,
-            new ProcessBuilder(
-                balsactl,
-                "--endpoints=" + plain,
-                secured + url("https", 3),
-                secured + url("https", 4)));
+        awaitSuccess(
+            startClient(
+                ClientTraining.class,
+                new ProcessBuilder(
+                    balsactl,
+                    "--endpoints=" + plain,
+                    secured + url("https", 3),
+                    secured + url("https", 4))));
       }
     }
     try (KvServer restarted = alone.get()) {
@@ -142,11 +158,14 @@ final class MemberTraining {
     return KvServer.start(ServerConfig.of(Flags.parse(flags, new TreeMap<>())));
   }
 
-  private static void runClient(Class<?> main, ProcessBuilder client)
-      throws IOException, InterruptedException {
+  private static Process startClient(Class<?> main, ProcessBuilder client) throws IOException {
     client.environment().put("BALSA_MAIN", main.getName());
-    if (client.inheritIO().start().waitFor() != 0) {
-      throw new IOException(main.getSimpleName() + " failed");
+    return client.inheritIO().start();
+  }
+
+  private static void awaitSuccess(Process client) throws IOException, InterruptedException {
+    if (client.waitFor() != 0) {
+      throw new IOException("a client failed with exit code " + client.exitValue());
     }
   }
 
