@@ -21,6 +21,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -124,6 +125,17 @@ public final class RaftNode<R> implements AutoCloseable {
    */
   public CompletableFuture<Long> readBarrier() {
     return driver.readCommitted(readIndex -> readIndex);
+  }
+
+  /**
+   * Like {@link #readBarrier()}, but if the read index is already applied, the executor completes the future. The read
+   * then neither wakes the apply thread nor waits for later commands (thesis §6.4). In all other cases, also if the
+   * executor rejects the task, the future completes as that of {@code readBarrier()} does.
+   *
+   * @param executor usually the caller's event loop; its {@code execute} must not block
+   */
+  public CompletableFuture<Long> readBarrier(Executor executor) {
+    return driver.readBarrier(executor);
   }
 
   /**

@@ -214,6 +214,7 @@ public final class KvService implements Feature {
     Caller caller = call.caller();
     return afterBarrier(
         serializable,
+        call,
         response ->
             reads.read(
                 call.client(),
@@ -231,6 +232,7 @@ public final class KvService implements Feature {
     Caller caller = call.caller();
     return afterBarrier(
         serializable,
+        call,
         response -> {
           CompletableFuture<T> inMemory = new CompletableFuture<>();
           Scheduler.readOn(
@@ -252,7 +254,7 @@ public final class KvService implements Feature {
 
   /** Starts a read immediately if it is serializable, and otherwise after a read barrier. */
   private <T> CompletableFuture<T> afterBarrier(
-      boolean serializable, Consumer<CompletableFuture<T>> read) {
+      boolean serializable, Call call, Consumer<CompletableFuture<T>> read) {
     CompletableFuture<T> response = new CompletableFuture<>();
     if (serializable) {
       read.accept(response);
@@ -260,7 +262,7 @@ public final class KvService implements Feature {
     }
     var unused =
         router
-            .readBarrier()
+            .readBarrier(call.loop())
             .whenComplete(
                 (passed, failure) -> {
                   if (failure != null) {

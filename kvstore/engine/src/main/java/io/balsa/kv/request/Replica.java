@@ -8,6 +8,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** The part of the {@link io.balsa.raft.RaftNode} API that request handlers use. Thread-safe; no method blocks. */
 public interface Replica {
@@ -15,6 +16,11 @@ public interface Replica {
   CompletableFuture<Outcome<KvResult>> propose(Bytes command);
 
   CompletableFuture<Long> readBarrier();
+
+  /** Returns a barrier that may complete on the executor. */
+  default CompletableFuture<Long> readBarrier(Executor executor) {
+    return readBarrier();
+  }
 
   CompletableFuture<Void> transferLeadership(NodeId target);
 
@@ -40,6 +46,11 @@ public interface Replica {
       @Override
       public CompletableFuture<Long> readBarrier() {
         return node.readBarrier();
+      }
+
+      @Override
+      public CompletableFuture<Long> readBarrier(Executor executor) {
+        return node.readBarrier(executor);
       }
 
       @Override

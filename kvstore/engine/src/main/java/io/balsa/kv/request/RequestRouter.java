@@ -19,10 +19,12 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the services' proposals and read barriers to Raft. Retries a rejected request until its timeout, but never a
@@ -138,16 +140,21 @@ public final class RequestRouter implements AutoCloseable {
 
   /** Completes when this member's state is recent enough for a linearizable read. */
   public CompletableFuture<Void> readBarrier() {
-    return readBarrier(KvError.TIMEOUT);
+    return readBarrier(null);
+  }
+
+  /** Like {@link #readBarrier()}, but usually completes on the given event loop, which saves a hand-over. */
+  public CompletableFuture<Void> readBarrier(@Nullable Executor loop) {
+    return readBarrier(KvError.TIMEOUT, loop);
   }
 
   /** Returns a barrier for reads that are commands in etcd. Without a leader, it fails with the error of a command. */
   public CompletableFuture<Void> commandBarrier() {
-    return readBarrier(KvError.NOT_PROPOSED);
+    return readBarrier(KvError.NOT_PROPOSED, null);
   }
 
-  private CompletableFuture<Void> readBarrier(KvError errorWithoutLeader) {
-    Barrier barrier = new Barrier(errorWithoutLeader);
+  private CompletableFuture<Void> readBarrier(KvError errorWithoutLeader, @Nullable Executor loop) {
+    Barrier barrier = new Barrier(errorWithoutLeader, loop);
     barrier.run();
     return barrier;
   }
@@ -364,14 +371,16 @@ public final class RequestRouter implements AutoCloseable {
 
   private final class Barrier extends Request<Long, Void> {
     private final KvError errorWithoutLeader;
+    private final @Nullable Executor loop;
 
-    Barrier(KvError errorWithoutLeader) {
+    Barrier(KvError errorWithoutLeader, @Nullable Executor loop) {
       this.errorWithoutLeader = errorWithoutLeader;
+      this.loop = loop;
     }
 
     @Override
     CompletableFuture<Long> attempt() {
-      return replica.readBarrier();
+      return loop == null ? replica.readBarrier() : replica.readBarrier(loop);
     }
 
     @Override

@@ -169,8 +169,10 @@ final class GroupApplier<R> {
     // Reads that time out while the apply thread is blocked stay in its queue. They must therefore
     // continue to count towards the limit for open reads.
     List<PendingRead<?>> held = new ArrayList<>(reads.size());
+    boolean isApplied = readIndex <= applied.index();
     for (PendingRead<?> read : reads) {
-      if (read.tryHold()) {
+      boolean isPassedOn = isApplied && read.tryRunOnExecutor(readIndex);
+      if (!isPassedOn && read.tryHold()) {
         held.add(read);
       }
     }

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -106,7 +107,7 @@ public final class GroupDriver<R> {
    * @param query receives the read index; this node has applied all entries through this index
    */
   public <T> CompletableFuture<T> readCommitted(LongFunction<T> query) {
-    return read(query, false);
+    return read(openRead(query, null), false);
   }
 
   /**
@@ -114,19 +115,24 @@ public final class GroupDriver<R> {
    * stale if the clocks drift more than the configuration allows.
    */
   public <T> CompletableFuture<T> readLeased(LongFunction<T> query) {
-    return read(query, true);
+    return read(openRead(query, null), true);
   }
 
-  private <T> CompletableFuture<T> read(LongFunction<T> query, boolean byLease) {
-    PendingRead<T> read = openRead(query);
+  /** See {@link io.balsa.raft.RaftNode#readBarrier(Executor)}. */
+  public CompletableFuture<Long> readBarrier(Executor executor) {
+    return read(openRead(readIndex -> readIndex, executor), false);
+  }
+
+  private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
     if (!read.isFinished() && !offer(new InboxItems.Read(eventHandler, read, byLease))) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
     }
     return read.future();
   }
 
-  private <T> PendingRead<T> openRead(LongFunction<T> query) {
-    PendingRead<T> read = context.reads().open(query, new NodeFuture<>(this), host().now());
+  private <T> PendingRead<T> openRead(LongFunction<T> query, @Nullable Executor executor) {
+    PendingRead<T> read =
+        context.reads().open(query, executor, new NodeFuture<>(this), host().now());
     if (eventHandler.awaitsStart()) {
       read.fail(new ReadFailedException(RejectReason.NO_LEADER));
     }
@@ -135,7 +141,7 @@ public final class GroupDriver<R> {
 
   /** Runs a query on the apply thread against the state of this replica, which may be stale. See {@link io.balsa.raft.ReadMode#LOCAL}. */
   public <T> CompletableFuture<T> readApplied(LongFunction<T> query) {
-    PendingRead<T> read = openRead(query);
+    PendingRead<T> read = openRead(query, null);
     if (status().participation() == Participation.REMOVED && applier.isBelowFloor()) {
       read.fail(new ReadFailedException(RejectReason.NOT_A_MEMBER));
     } else if (!read.isFinished()) {

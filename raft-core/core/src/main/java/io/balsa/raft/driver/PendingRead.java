@@ -1,9 +1,11 @@
 package io.balsa.raft.driver;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read that waits until the core has granted it a read index and this node has applied that index. Only the first
@@ -12,6 +14,7 @@ import java.util.function.LongFunction;
 final class PendingRead<T> {
   private final CompletableFuture<T> future;
   private final LongFunction<T> query;
+  private final @Nullable Executor executor;
   private final AtomicBoolean finished = new AtomicBoolean();
 
   /** One for the unfinished read, and one while the read is in a queue of the apply thread. */
@@ -22,10 +25,17 @@ final class PendingRead<T> {
 
   /**
    * {@code query} receives the read index. {@code onReleased} is called once, when the read is finished and in no queue.
+   *
+   * @param executor may run the query instead of the apply thread; null if the query accesses the state machine
    */
   PendingRead(
-      LongFunction<T> query, CompletableFuture<T> future, long deadlineNanos, Runnable onReleased) {
+      LongFunction<T> query,
+      @Nullable Executor executor,
+      CompletableFuture<T> future,
+      long deadlineNanos,
+      Runnable onReleased) {
     this.query = query;
+    this.executor = executor;
     this.future = future;
     this.deadlineNanos = deadlineNanos;
     this.onReleased = onReleased;
@@ -55,7 +65,20 @@ final class PendingRead<T> {
     }
   }
 
-  /** Runs the query. Called only on the apply thread, after the index is applied. */
+  /** Passes the read to its own executor, after the index is applied. Returns false if it needs the apply thread. */
+  boolean tryRunOnExecutor(long readIndex) {
+    if (executor == null) {
+      return false;
+    }
+    try {
+      executor.execute(() -> run(readIndex));
+      return true;
+    } catch (RuntimeException rejected) {
+      return false;
+    }
+  }
+
+  /** Runs the query, after the index is applied. */
   void run(long readIndex) {
     if (finish()) {
       try {

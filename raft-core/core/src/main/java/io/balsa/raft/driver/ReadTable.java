@@ -11,6 +11,7 @@ import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +48,13 @@ final class ReadTable {
    *
    * @param future completes with the result of the query
    */
-  <T> PendingRead<T> open(LongFunction<T> query, CompletableFuture<T> future, long nowNanos) {
+  <T> PendingRead<T> open(
+      LongFunction<T> query,
+      @Nullable Executor executor,
+      CompletableFuture<T> future,
+      long nowNanos) {
     PendingRead<T> read =
-        new PendingRead<>(query, future, nowNanos + timeoutNanos, open::decrementAndGet);
+        new PendingRead<>(query, executor, future, nowNanos + timeoutNanos, open::decrementAndGet);
     if (open.incrementAndGet() > OPEN_READS_MAX) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
       return read;

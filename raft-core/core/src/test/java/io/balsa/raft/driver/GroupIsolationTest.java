@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -101,6 +103,29 @@ final class GroupIsolationTest {
     assertThatThrownBy(troubled.propose(Bytes.ofLong(-1))::join)
         .hasCauseInstanceOf(NodeStoppedException.class);
     assertOthersWork();
+  }
+
+  @Test
+  void barrierWithAnExecutorPassesABlockedQuery() throws Exception {
+    RaftNode<Long> node = open(new Sum());
+    long applied =
+        node.readBarrier(
+                task -> {
+                  throw new RejectedExecutionException();
+                })
+            .join();
+    var query =
+        node.query(
+            ReadMode.LOCAL,
+            () -> {
+              block();
+              return 0;
+            });
+    hasBegun.join();
+
+    assertThat(node.readBarrier(ForkJoinPool.commonPool()).get(10, TimeUnit.SECONDS))
+        .isEqualTo(applied);
+    assertThat(query).isNotDone();
   }
 
   @Test
