@@ -21,7 +21,7 @@ record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDia
   private static final String FREE_PERCENT_MIN = "MinHeapFreeRatio";
   private static final String FREE_PERCENT_MAX = "MaxHeapFreeRatio";
 
-  /** Returns nothing if the heap is large, or if the operator has chosen another collector or the share of free space. */
+  /** Returns nothing if the heap is large or fixed, or if the operator has chosen another collector or the share of free space. */
   static Optional<SerialHeap> ofJvm() {
     var young =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
@@ -31,7 +31,9 @@ record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDia
         ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getName().equals("Tenured Gen"))
             .findAny();
-    if (young.isEmpty() || old.isEmpty() || JvmHeap.bytesMax() > HEAP_BYTES_MAX) {
+    long initialBytes = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getInit();
+    boolean isFixed = initialBytes >= JvmHeap.bytesMax();
+    if (young.isEmpty() || old.isEmpty() || isFixed || JvmHeap.bytesMax() > HEAP_BYTES_MAX) {
       return Optional.empty();
     }
     var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);

@@ -66,11 +66,20 @@ final class HeapSizerTest {
 
   @Test
   void jvmResizesItsYoungGeneration() throws Exception {
+    assertThat(resize("-Xms18m")).endsWith("eden 25 MiB", "eden 4 MiB", "eden 25 MiB");
+  }
+
+  @Test
+  void heapOfFixedSizeIsLeftAlone() throws Exception {
+    assertThat(resize("-Xms512m")).endsWith("left alone");
+  }
+
+  private static List<String> resize(String initialSize) throws Exception {
     Process jvm =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
-                "-Xms18m",
+                initialSize,
                 "-Xmx512m",
                 "-XX:MaxNewSize=32m",
                 "-XX:-ShrinkHeapInSteps",
@@ -79,8 +88,7 @@ final class HeapSizerTest {
                 Resizing.class.getName())
             .redirectErrorStream(true)
             .start();
-    assertThat(new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines())
-        .endsWith("eden 25 MiB", "eden 4 MiB", "eden 25 MiB");
+    return new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
   }
 
   private void run(long seconds, int youngCollectionsPerSecond) {
@@ -114,7 +122,11 @@ final class HeapSizerTest {
     static final byte[] LIVE = new byte[6 << 20];
 
     public static void main(String[] args) {
-      SerialHeap heap = SerialHeap.ofJvm().orElseThrow();
+      SerialHeap.ofJvm()
+          .ifPresentOrElse(Resizing::printSizes, () -> System.out.println("left alone"));
+    }
+
+    private static void printSizes(SerialHeap heap) {
       for (boolean isBusy : List.of(true, false, true)) {
         heap.collect(isBusy);
         ManagementFactory.getMemoryPoolMXBeans().stream()
