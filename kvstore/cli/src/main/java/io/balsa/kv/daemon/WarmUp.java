@@ -23,13 +23,22 @@ final class WarmUp {
   static void run(Path classNames) {
     try {
       for (String name : Files.readAllLines(classNames)) {
-        Class.forName(name);
+        initialize(name);
       }
-    } catch (IOException | ClassNotFoundException | LinkageError e) {
+    } catch (IOException | ClassNotFoundException e) {
       log.warn(
           "can't warm up with {}, so the first calls are slower; run balsa-archive again: {}",
           classNames,
           e.toString());
+    }
+  }
+
+  private static void initialize(String name) throws ClassNotFoundException {
+    try {
+      Class.forName(name);
+    } catch (LinkageError e) {
+      // Unlike the training run, this member may run without Netty's native transport.
+      log.debug("the warm-up skips {}", name, e);
     }
   }
 }
