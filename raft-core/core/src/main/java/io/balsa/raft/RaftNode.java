@@ -132,7 +132,8 @@ public final class RaftNode<R> implements AutoCloseable {
    * then neither wakes the apply thread nor waits for later commands (thesis §6.4). In all other cases, also if the
    * executor rejects the task, the future completes as that of {@code readBarrier()} does.
    *
-   * @param executor usually the caller's event loop; its {@code execute} must not block
+   * @param executor usually the caller's event loop; the host's event loop calls its {@code execute}, which must
+   *     neither block nor run the task itself
    */
   public CompletableFuture<Long> readBarrier(Executor executor) {
     return driver.readBarrier(executor);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,17 @@ final class LauncherOptionsTest {
 
     Files.createFile(dir.resolve("lib/balsa.aot"));
     assertThat(jvmArguments(dir.resolve("bin/balsa"))).contains(warmUp, "-XX:+AOTCompileEagerly");
+  }
+
+  /** Together with the default, threads would wait for C2, or it would skip the hot methods. */
+  @Test
+  void optionsThatNeedTheOptimizingCompilerEnableIt() throws IOException {
+    install(dir);
+    for (String option : List.of("-XX:-TieredCompilation", "-XX:TieredStopAtLevel=4")) {
+      assertThat(jvmArguments(Map.of("JAVA_OPTS", option), dir.resolve("bin/balsa")))
+          .contains(option, "-XX:-AOTReplayTraining")
+          .doesNotContain(NO_OPTIMIZING_COMPILER);
+    }
   }
 
   /** Without this compiler, hashing a large snapshot takes three times as much CPU time. */
@@ -82,9 +94,17 @@ final class LauncherOptionsTest {
   }
 
   private static List<String> jvmArguments(Path script, String... arguments) throws IOException {
+    return jvmArguments(Map.of(), script, arguments);
+  }
+
+  private static List<String> jvmArguments(
+      Map<String, String> variables, Path script, String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of("sh", script.toString()));
     command.addAll(List.of(arguments));
-    Process launched = new ProcessBuilder(command).redirectErrorStream(true).start();
+    ProcessBuilder launcher = new ProcessBuilder(command).redirectErrorStream(true);
+    launcher.environment().remove("BALSA_JIT");
+    launcher.environment().putAll(variables);
+    Process launched = launcher.start();
     return new String(launched.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
         .lines()
         .toList();
