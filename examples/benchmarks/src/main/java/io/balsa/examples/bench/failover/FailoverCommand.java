@@ -49,7 +49,6 @@ public final class FailoverCommand extends BenchCommand {
           Column.ratio("ratio", "×", "medianMillis"));
   private static final List<String> FLAGS =
       List.of("--heartbeat-interval=100", "--election-timeout=1000");
-  private static final Duration BEFORE = Duration.ofSeconds(1);
   private static final Duration AFTER = Duration.ofMillis(500);
   private static final Duration RECOVERY_DEADLINE = Duration.ofSeconds(60);
   private static final Duration BACKOFF = Duration.ofMillis(5);
@@ -70,10 +69,17 @@ public final class FailoverCommand extends BenchCommand {
       description = "The faults: ${COMPLETION-CANDIDATES} (default: all).")
   private List<Fault> faults = List.of(Fault.values());
 
+  @Option(
+      names = "--warm-up",
+      paramLabel = "S",
+      description = "Seconds of writes before the fault (default: ${DEFAULT-VALUE}).")
+  private int warmUp = 1;
+
   public FailoverCommand() {}
 
   @Override
   protected void measure(Report report) {
+    atLeast("--warm-up", warmUp, 1);
     List<String> systems = targets.chosenWithoutTls(report);
     if (!isQuick()) {
       report.progress("warming up the load generator");
@@ -111,13 +117,13 @@ public final class FailoverCommand extends BenchCommand {
         .with("failed", outages.stream().mapToLong(Outage::failed).average().orElse(0));
   }
 
-  private static Outage strike(Fault fault, String system) {
+  private Outage strike(Fault fault, String system) {
     try (Subject subject = Subject.open(system, FLAGS)) {
       return strike(fault, subject.ownCluster());
     }
   }
 
-  private static Outage strike(Fault fault, Cluster cluster) {
+  private Outage strike(Fault fault, Cluster cluster) {
     int writers = cluster.members().size() * Outage.WRITERS_PER_MEMBER;
     WriteLoad.Write put =
         (writer, number) ->
@@ -125,7 +131,7 @@ public final class FailoverCommand extends BenchCommand {
                 cluster.member(Outage.member(writer)).client().put("writer-" + writer, VALUE));
     try (WriteLoad load = WriteLoad.closedLoop(writers, BACKOFF, put)) {
       ClusterMember leader = cluster.awaitLeader();
-      cluster.runFor(BEFORE);
+      cluster.runFor(Duration.ofSeconds(warmUp));
       long from = System.nanoTime();
       fault.inject(leader.process());
       if (fault.endsProcess()) {
