@@ -48,7 +48,9 @@ final class HeapSizer implements Runnable {
   private final Heap heap;
   private final LongSupplier nanoClock;
 
-  private boolean isBusy;
+  /** A new member has to catch up, and its clients reconnect. Enlarging the heap during the start spares them the pause. */
+  private boolean isBusy = true;
+
   private long youngCollections;
   private int periods;
 

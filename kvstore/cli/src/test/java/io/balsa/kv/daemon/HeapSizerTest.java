@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class HeapSizerTest {
@@ -20,6 +21,15 @@ final class HeapSizerTest {
   private long old = live;
   private long now;
   private final HeapSizer sizer = new HeapSizer(new FakeHeap(), () -> now);
+
+  @BeforeEach
+  void newMemberIsBusyUntilItProvesQuiet() {
+    run(1, 0);
+    assertThat(collections).containsExactly("busy");
+    run(3 * HeapSizer.QUIET_PERIODS, 0);
+    assertThat(collections).containsExactly("busy", "quiet");
+    collections.clear();
+  }
 
   @Test
   void quietHeapWithLittleGarbageIsNeverCollected() {
