@@ -24,6 +24,7 @@ record InitializedClasses(Path log) {
     return LINE.matcher(Files.readString(log))
         .results()
         .map(line -> line.group(1).replace('/', '.'))
+        .filter(name -> !name.matches(".*\\.\\$Proxy\\d+|java\\.lang\\.invoke\\..*")) // Generated.
         .toList();
   }
 

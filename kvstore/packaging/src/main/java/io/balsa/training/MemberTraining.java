@@ -69,12 +69,14 @@ final class MemberTraining {
             });
   }
 
-  /** Returns the classes that the calls have initialized. */
+  /** Returns the classes that the members have initialized. A follower needs those of a leader after an election. */
   private List<String> serveApplications(String balsactl) throws Exception {
     List<String> cluster =
         List.of(
             "--initial-cluster=x=%s,y=%s,z=%s"
                 .formatted(url("http", 10), url("http", 11), url("http", 12)));
+    InitializedClasses classes = new InitializedClasses(dir.resolve("classes.log"));
+    classes.start();
     try (KvServer x = start("x", url("http", 7), url("http", 10), cluster);
         KvServer y = start("y", url("http", 8), url("http", 11), cluster);
         KvServer z = start("z", url("http", 9), url("http", 12), cluster)) {
@@ -82,8 +84,6 @@ final class MemberTraining {
       ProcessBuilder client =
           new ProcessBuilder(balsactl, "" + KEYS, url("http", 7), url("http", 8), url("http", 9));
       client.environment().remove("BALSA_TRAINING");
-      InitializedClasses classes = new InitializedClasses(dir.resolve("classes.log"));
-      classes.start();
       Process calls = startClient(ApplicationCalls.class, client);
       while (!calls.waitFor(LEADER_MILLIS, TimeUnit.MILLISECONDS)) {
         transferLeadership(List.of(x, y, z));
