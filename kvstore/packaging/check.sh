@@ -40,3 +40,8 @@ for program in balsa balsactl; do
   grep -q warning "$work/errors" || fail "doesn't print the JVM's warnings to standard error"
   cmp -s "$work/output" "$work/version" || fail "prints the JVM's messages to standard output"
 done
+
+# The warm-up precedes the first access to the data directory, at which this member fails.
+program=balsa
+"$package/bin/balsa" --data-dir="$work/version" >"$work/output" 2>"$work/errors" || true
+! grep -q "can't warm up" "$work/errors" || fail "can't warm up"

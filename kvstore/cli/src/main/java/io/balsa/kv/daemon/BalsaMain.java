@@ -131,13 +131,13 @@ public final class BalsaMain {
     if (Failpoints.areArmed()) {
       log.warn("{} is set, for tests only: this member injects faults", Failpoints.PROPERTY);
     }
+    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
     KvServer server = KvServer.open(config, environment);
     AtomicInteger exitCode = new AtomicInteger(STOPPED);
     Runtime.getRuntime()
         .addShutdownHook(new Thread(() -> stop(server, exitCode.get()), "balsa-stop"));
     server.publish(); // A member that has reported its readiness must handle SIGTERM.
     var unused = server.ready().thenRunAsync(SystemdNotifier::notifyReady);
-    Optional.ofNullable(System.getProperty(WarmUp.PROPERTY)).map(Path::of).ifPresent(WarmUp::run);
     try {
       server.stopped().join();
       return STOPPED;

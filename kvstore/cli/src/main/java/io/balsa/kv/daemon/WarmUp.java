@@ -19,7 +19,10 @@ final class WarmUp {
 
   private WarmUp() {}
 
-  /** Initializes the classes. An outdated or unreadable file is only logged. */
+  /**
+   * Initializes the classes. An outdated or unreadable file is only logged. Must run before the member starts threads,
+   * because two threads that enter a cycle of initializers at different classes deadlock.
+   */
   static void run(Path classNames) {
     try {
       for (String name : Files.readAllLines(classNames)) {
