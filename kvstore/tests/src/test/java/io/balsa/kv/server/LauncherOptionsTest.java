@@ -63,6 +63,18 @@ final class LauncherOptionsTest {
         .endsWith("io.balsa.kv.ctl.BalsaCtl", "--debug", "snapshot", "restore", "file");
   }
 
+  @Test
+  void invalidHeapSizeIsRefusedWithAnExample() throws IOException {
+    install(dir);
+    for (String size : List.of("512MiB", "1Gi", "1.5g", "512", "m")) {
+      assertThat(jvmArguments(Map.of("BALSA_HEAP", size), dir.resolve("bin/balsa")))
+          .containsExactly(
+              "balsa: BALSA_HEAP is " + size + ", but must be a size such as 512m or 2g");
+    }
+    assertThat(jvmArguments(Map.of("BALSA_HEAP", "2G"), dir.resolve("bin/balsa")))
+        .contains("-Xmx2G");
+  }
+
   /** The native package contains no Java. */
   @Test
   void nativeExecutableIsPreferred() throws IOException {
