@@ -121,6 +121,7 @@ public final class StoreClientBuilder {
       channel.keepAliveTime(PING_SECONDS, TimeUnit.SECONDS);
     }
     transport.accept(channel);
+    channel.intercept(new IdleRaceInterceptor());
     boolean isTls = url.startsWith("https://") || (tls != null && !url.startsWith("http://"));
     return isTls ? channel.sslContext(tls) : channel.usePlaintext();
   }

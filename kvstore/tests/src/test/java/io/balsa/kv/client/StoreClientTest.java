@@ -22,6 +22,13 @@ import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.testkit.link.Links;
 import io.balsa.kv.testkit.process.FreePorts;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -30,6 +37,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -67,6 +75,32 @@ final class StoreClientTest {
       assertThat(retrying.put("k", "v").join()).isEqualTo(2);
       assertThatThrownBy(() -> plain.put("k", "v").join())
           .matches(failure -> !StoreErrors.isOutcomeUnknown(failure));
+    }
+  }
+
+  /** In gRPC-Java 1.85.1, such calls can throw "Resolution is pending" (findings/grpc-java-enter-idle.sh). */
+  @Test
+  void callsStartWhileTheirChannelEntersIdleMode() {
+    AtomicInteger races = new AtomicInteger(2);
+    ClientInterceptor racing =
+        new ClientInterceptor() {
+          @Override
+          public <Q, R> ClientCall<Q, R> interceptCall(
+              MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+              @Override
+              public void start(Listener<R> listener, Metadata headers) {
+                if (races.getAndDecrement() > 0) {
+                  throw new IllegalStateException("Resolution is pending");
+                }
+                super.start(listener, headers);
+              }
+            };
+          }
+        };
+    try (StoreClient client =
+        client(up).withoutRetries().transport(each -> each.intercept(racing)).build()) {
+      assertThat(client.put("k", "v").join()).isEqualTo(2);
     }
   }
 
