@@ -48,11 +48,16 @@ public final class Passwords {
         () -> {
           byte[] salt = new byte[SALT_BYTES];
           runtime.secureRandom().nextBytes(salt);
-          byte[] hash =
-              BCrypt.with(VERSION, LongPasswordStrategies.hashSha512(VERSION))
-                  .hash(cost, salt, password.getBytes(StandardCharsets.UTF_8));
-          return new String(hash, StandardCharsets.US_ASCII);
+          return hash(password, cost, salt);
         });
+  }
+
+  /** Computes a hash on the calling thread, with a salt of 16 bytes. */
+  public static String hash(String password, int cost, byte[] salt) {
+    byte[] hash =
+        BCrypt.with(VERSION, LongPasswordStrategies.hashSha512(VERSION))
+            .hash(cost, salt, password.getBytes(StandardCharsets.UTF_8));
+    return new String(hash, StandardCharsets.US_ASCII);
   }
 
   /**

@@ -112,6 +112,9 @@ final class CommandBatch {
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
 
+  /** Whether the current command was translated from etcd's log. Other members may have imported its effect. */
+  private boolean isFromEtcd;
+
   /**
    * @param published the state before this batch
    * @param responseMemory the memory that may be used for the responses to clients
@@ -153,6 +156,7 @@ final class CommandBatch {
     int notificationsBefore = notifications.size();
     try {
       KvCommand decoded = CommandCodec.decode(command.payload());
+      isFromEtcd = decoded.getFromEtcd();
       if (auth.enabled()) {
         CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.keys(rows, lease));
       }
@@ -163,6 +167,9 @@ final class CommandBatch {
       rows.rollBack();
       notifications.subList(notificationsBefore, notifications.size()).clear();
       results.add(new KvResult.Failed(refusal.error()));
+    }
+    if (isFromEtcd) {
+      return;
     }
     // A rejected command also changes the hash, in the same way as a command without writes.
     hash = (Long.rotateLeft(hash, 7) ^ crc.getValue() ^ command.index()) * HASH_FACTOR;
@@ -425,7 +432,7 @@ final class CommandBatch {
 
   /** Begins a new incarnation of a lease. */
   private void startLease(long id, long ttlSeconds) {
-    LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, entry.index());
+    LeaseRecord lease = new LeaseRecord(id, ttlSeconds, 0, isFromEtcd ? 0 : entry.index());
     boolean replaces = LeaseTable.exists(rows, id);
     LeaseTable.store(rows, lease);
     notifications.add(listener -> listener.onLeaseGranted(lease, replaces));
@@ -514,6 +521,10 @@ final class CommandBatch {
     if (newState != auth) {
       AuthTable.store(rows, auth, newState);
       auth = newState;
+      // The state hash covers only the auth revision and the settings, because the rows can differ
+      // between converted members: each member of etcd 3.4 chooses its own salt for a password.
+      rows.commit(new CRC32C());
+      crc.update(auth.settings().toByteArray());
     }
     return emptyResponse();
   }

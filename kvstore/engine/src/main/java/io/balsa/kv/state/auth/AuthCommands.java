@@ -42,6 +42,11 @@ public final class AuthCommands {
    * @throws io.balsa.kv.api.KvException if the command is rejected
    */
   public static AuthState of(KvCommand command, AuthState before) {
+    AuthState after = apply(command, before);
+    return command.getFromEtcd() && after != before ? after.asImported() : after;
+  }
+
+  private static AuthState apply(KvCommand command, AuthState before) {
     AuthCommands change = new AuthCommands(before);
     return switch (command.getBodyCase()) {
       case AUTH_ENABLE -> change.enable();
@@ -155,7 +160,8 @@ public final class AuthCommands {
         role.toBuilder().clearKeyPermission().addAllKeyPermission(permissions).build());
   }
 
-  private static boolean isValid(Permission permission) {
+  /** Returns whether a permission has a known type and a range that isn't empty. */
+  public static boolean isValid(Permission permission) {
     ByteString end = permission.getRangeEnd();
     return permission.getPermType() != Permission.Type.UNRECOGNIZED
         && !permission.getKey().isEmpty()

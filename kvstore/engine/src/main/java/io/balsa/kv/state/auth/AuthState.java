@@ -122,6 +122,15 @@ public final class AuthState {
         user, name -> Permissions.of(users.getOrDefault(name, UserRow.getDefaultInstance()), this));
   }
 
+  /** Removes the revisions from which callers are trusted, which etcd's database doesn't contain. */
+  AuthState asImported() {
+    TreeMap<String, UserRow> imported = new TreeMap<>(users);
+    imported.replaceAll(
+        (name, row) ->
+            row.getTrustedFrom() == 0 ? row : row.toBuilder().clearTrustedFrom().build());
+    return new AuthState(settings.toBuilder().clearTrustedFrom().build(), imported, roles);
+  }
+
   AuthState withEnabled() {
     return new AuthState(settings.toBuilder().setEnabled(true).build(), users, roles);
   }

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.auth;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.KvCommand;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -20,6 +21,14 @@ public final class CommandAuthorizer {
    */
   public static void check(
       KvCommand command, AuthState auth, LongFunction<List<ByteString>> leaseKeys) {
+    if (command.getFromEtcd()) {
+      if (command.hasLeaseGrant()
+          || (command.hasLeaseRevoke()
+              && leaseKeys.apply(command.getLeaseRevoke().getID()).isEmpty())) {
+        return; // etcd checks the caller only for each key.
+      }
+      requireCurrentRevision(command, auth);
+    }
     switch (command.getBodyCase()) {
       case PUT -> permissions(command, auth).put(command.getPut(), leaseKeys);
       case DELETE_RANGE -> permissions(command, auth).deleteRange(command.getDeleteRange());
@@ -54,6 +63,18 @@ public final class CommandAuthorizer {
           AUTO_COMPACTION,
           TOKEN_ISSUE,
           BODY_NOT_SET -> {}
+    }
+  }
+
+  /** etcd refuses a change of keys if any user or role has changed since the caller was authenticated. */
+  private static void requireCurrentRevision(KvCommand command, AuthState auth) {
+    boolean changesKeys =
+        command.hasPut()
+            || command.hasDeleteRange()
+            || command.hasTxn()
+            || command.hasLeaseRevoke();
+    if (changesKeys && command.getCaller().getAuthRevision() < auth.revision()) {
+      throw KvError.AUTH_OLD_REVISION.exception();
     }
   }
 
