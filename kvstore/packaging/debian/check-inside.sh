@@ -26,7 +26,7 @@ curl --silent --fail "$url/v3/kv/range" --data '{"key": "a2V5"}' | grep dmFsdWU=
 
 dpkg --remove balsa
 ! curl --silent "$url/readyz"
-[ -e /var/lib/balsa/identity ]
+[ -e /var/lib/balsa/member/balsa/identity ]
 grep ETCD_NAME=n1 /etc/default/balsa
 
 dpkg --purge balsa

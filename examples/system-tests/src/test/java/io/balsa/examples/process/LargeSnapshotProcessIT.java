@@ -62,7 +62,7 @@ class LargeSnapshotProcessIT {
       long last = writes.join();
 
       assertThat(last).as("writes continued").isGreaterThan(before.getHeader().getRevision());
-      assertThat(restarted.dataDir().resolve("state/ACTIVE"))
+      assertThat(restarted.filesDir().resolve("state/ACTIVE"))
           .as("the second state directory, which shows that a snapshot was installed")
           .content()
           .startsWith("db-2 ");

@@ -41,7 +41,7 @@ class RefusedStartProcessIT {
   @Test
   void rejectsDataDirectoryInUse() throws Exception {
     ClusterMember member = stoppedCluster(1).member(0);
-    Path lockFile = member.dataDir().resolve("lock");
+    Path lockFile = member.filesDir().resolve("lock");
 
     try (FileChannel channel = FileChannel.open(lockFile, StandardOpenOption.WRITE);
         FileLock held = channel.lock()) {

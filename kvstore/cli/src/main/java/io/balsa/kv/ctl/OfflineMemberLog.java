@@ -46,22 +46,25 @@ final class OfflineMemberLog implements AutoCloseable {
               : dir + " is neither the data directory of a member nor a log directory");
     }
     return member != null
-        ? new OfflineMemberLog(log, Optional.of(member.resolve("state")), Optional.of(lock(member)))
+        ? new OfflineMemberLog(
+            log,
+            Optional.of(DataDirectory.filesIn(member).resolve("state")),
+            Optional.of(lock(member)))
         : new OfflineMemberLog(log, Optional.empty(), Optional.empty());
   }
 
-  /** Returns the data directory that is, or directly contains, the given directory. */
+  /** Returns the data directory that is, or contains, the given directory. */
   private static @Nullable Path owner(Path dir) {
-    if (DataDirectory.hasIdentity(dir)) {
-      return dir;
+    Path owner = dir;
+    while (owner != null && !DataDirectory.hasIdentity(owner)) {
+      owner = owner.getParent();
     }
-    Path parent = dir.getParent();
-    return parent != null && DataDirectory.hasIdentity(parent) ? parent : null;
+    return owner;
   }
 
   private static Closeable lock(Path member) throws IOException {
     return Disk.ofSystem()
-        .lock(member.resolve("lock"))
+        .lock(DataDirectory.filesIn(member).resolve("lock"))
         .orElseThrow(
             () -> new CtlException("the member in " + member + " is running: stop it first"));
   }

@@ -300,8 +300,10 @@ public final class MemberRestorer {
     if (!disk.exists(staging)) {
       return;
     }
+    Path files = DataDirectory.filesIn(staging);
+    disk.createDirectories(files);
     Closeable lock =
-        disk.lock(staging.resolve("lock"))
+        disk.lock(files.resolve("lock"))
             .orElseThrow(
                 () -> new RestoreException("another restore is already writing to " + staging));
     try (lock) {

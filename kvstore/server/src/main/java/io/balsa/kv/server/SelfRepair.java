@@ -312,7 +312,7 @@ public final class SelfRepair {
     directory.moveLogAside();
     disk.deleteAll(directory.state());
     disk.deleteAll(directory.snapshots());
-    disk.force(directory.path());
+    disk.force(DataDirectory.filesIn(directory.path()));
     MemberIdentity old = directory.identity();
     directory.changeIdentity(
         new MemberIdentity(

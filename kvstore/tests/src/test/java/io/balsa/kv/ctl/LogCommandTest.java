@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl;
 
+import static io.balsa.kv.server.directory.DataDirectory.filesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
@@ -47,7 +48,7 @@ final class LogCommandTest {
   @Test
   void undamagedLogIsVerifiedAndDumped() throws IOException {
     Path member = member(0);
-    List<byte[]> before = contents(member.resolve("log"));
+    List<byte[]> before = contents(filesIn(member).resolve("log"));
 
     JsonObject verified =
         Ctl.expectSuccess("log", "verify", member.toString(), "-w", "json").json();
@@ -57,7 +58,7 @@ final class LogCommandTest {
     assertThat(group.get("votedFor").getAsString()).isEqualTo("b");
     assertThat(group.get("lastIndex").getAsLong()).isEqualTo(ENTRIES);
     assertThat(group.get("entries").getAsLong()).isEqualTo(ENTRIES);
-    assertThat(Ctl.expectSuccess("log", "verify", member.resolve("log").toString()).out())
+    assertThat(Ctl.expectSuccess("log", "verify", filesIn(member).resolve("log").toString()).out())
         .contains("STARTS AFTER", " b ", "is undamaged");
 
     String dump = Ctl.expectSuccess("log", "dump", member.toString()).out();
@@ -79,8 +80,8 @@ final class LogCommandTest {
     assertThat(Ctl.expectSuccess("log", "repair", member.toString()).out())
         .contains("Nothing to repair");
 
-    assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
-    try (LogStore store = store(member.resolve("log"))) {
+    assertThat(contents(filesIn(member).resolve("log"))).containsExactlyElementsOf(before);
+    try (LogStore store = store(filesIn(member).resolve("log"))) {
       RestoredState again = store.open(GroupId.DEFAULT);
       assertThat(again.incarnation())
           .as("inspecting the log doesn't change its incarnation")
@@ -94,12 +95,14 @@ final class LogCommandTest {
     Path member = member(0);
     try (FileChannel lock =
             FileChannel.open(
-                member.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                filesIn(member).resolve("lock"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
         FileLock held = lock.lock()) {
       assertThat(held.isValid()).isTrue();
       for (String command : List.of("verify", "dump", "repair")) {
         Ctl.expectFailure("is running: stop it first", "log", command, member.toString());
-        Ctl.expectFailure("is running", "log", command, member.resolve("log").toString());
+        Ctl.expectFailure("is running", "log", command, filesIn(member).resolve("log").toString());
       }
     }
     try (LogStore running = FileLogStore.at(dir.resolve("running"))) {
@@ -113,7 +116,7 @@ final class LogCommandTest {
 
   @Test
   void verifyDetectsEveryFlippedBitOfFileLog() throws IOException {
-    Path log = member(0).resolve("log");
+    Path log = filesIn(member(0)).resolve("log");
     Path segment = log.resolve("0000000000000001.log");
     byte[] whole = Files.readAllBytes(segment);
     int end = end(whole);
@@ -144,7 +147,7 @@ final class LogCommandTest {
 
   @Test
   void incompleteLastWriteIsNotDamage() throws IOException {
-    Path log = member(0).resolve("log");
+    Path log = filesIn(member(0)).resolve("log");
     Path segment = log.resolve("0000000000000001.log");
     byte[] torn = Files.readAllBytes(segment);
     int end = end(torn);
@@ -161,7 +164,7 @@ final class LogCommandTest {
   @Test
   void logIsTruncatedAtDamageOnlyOnRequestAndVotesAsIfItHadTheRestOfTheTerm() throws IOException {
     Path member = member(10);
-    Path log = member.resolve("log");
+    Path log = filesIn(member).resolve("log");
     damageEntry(log, 25);
     List<byte[]> before = contents(log);
     assertThat(Ctl.run("log", "verify", member.toString()).out())
@@ -172,7 +175,8 @@ final class LogCommandTest {
     Ctl cut = Ctl.expectSuccess("log", "repair", member.toString(), "--lose-what-follows");
 
     assertThat(cut.out()).contains("ends at 24; later entries are lost");
-    assertThat(contents(member.resolve("log.damaged-1"))).containsExactlyElementsOf(before);
+    assertThat(contents(filesIn(member).resolve("log.damaged-1")))
+        .containsExactlyElementsOf(before);
     try (LogStore store = store(log)) {
       RestoredState repaired = store.open(GroupId.DEFAULT);
       assertThat(repaired.incarnation()).isEqualTo(2);
@@ -186,8 +190,8 @@ final class LogCommandTest {
   @Test
   void logIsNotTruncatedBelowTheState() throws IOException {
     Path member = member(30);
-    damageEntry(member.resolve("log"), 17);
-    List<byte[]> before = contents(member.resolve("log"));
+    damageEntry(filesIn(member).resolve("log"), 17);
+    List<byte[]> before = contents(filesIn(member).resolve("log"));
 
     Ctl.expectFailure(
         "readable only up to entry 16, but the state already contains entry 30",
@@ -196,15 +200,16 @@ final class LogCommandTest {
         member.toString(),
         "--lose-what-follows");
 
-    assertThat(contents(member.resolve("log"))).containsExactlyElementsOf(before);
+    assertThat(contents(filesIn(member).resolve("log"))).containsExactlyElementsOf(before);
   }
 
   /** Creates the data directory of a stopped member. */
   private Path member(int applied) throws IOException {
-    Path member = Files.createDirectories(dir.resolve("member"));
-    Files.writeString(member.resolve("identity"), "of a member\n");
+    Path member = dir.resolve("data");
+    Files.createDirectories(filesIn(member));
+    Files.writeString(filesIn(member).resolve("identity"), "of a member\n");
     List<Entry> entries = entries();
-    try (LogStore store = store(member.resolve("log"))) {
+    try (LogStore store = store(filesIn(member).resolve("log"))) {
       store.open(GroupId.DEFAULT);
       HardState hardState = new HardState(3, Optional.of(NodeId.of("b")));
       persist(store, Optional.of(hardState), Optional.of(SnapshotMeta.initial(MEMBERS)), List.of());
@@ -214,7 +219,7 @@ final class LogCommandTest {
     }
     if (applied > 0) {
       try (KvStateMachine state =
-          KvStateMachine.open(member.resolve("state"), KvStateConfig.DEFAULT)) {
+          KvStateMachine.open(filesIn(member).resolve("state"), KvStateConfig.DEFAULT)) {
         for (Entry entry : entries.subList(2, applied)) {
           state.apply(entry.id(), entry.payload());
         }

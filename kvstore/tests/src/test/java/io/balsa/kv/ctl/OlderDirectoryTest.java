@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl;
 
+import static io.balsa.kv.server.directory.DataDirectory.filesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,15 +29,17 @@ final class OlderDirectoryTest {
 
   @BeforeEach
   void createDirectory() throws IOException {
-    member = Files.createDirectory(store.resolve("m0"));
-    Files.writeString(member.resolve("identity"), "balsa-data-format=2\ncrc32c=00000000\n");
-    FileLogStore.at(member.resolve("log"), 1 << 20).close();
+    member = store.resolve("m0");
+    Files.createDirectories(filesIn(member));
+    Files.writeString(
+        filesIn(member).resolve("identity"), "balsa-data-format=2\ncrc32c=00000000\n");
+    FileLogStore.at(filesIn(member).resolve("log"), 1 << 20).close();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"lock", "removed", "damaged"})
   void memberRefusesToStart(String marker) throws IOException {
-    Files.writeString(member.resolve(marker), "");
+    Files.writeString(filesIn(member).resolve(marker), "");
     Map<Path, String> before = files();
 
     assertThatThrownBy(() -> EmbeddedStore.builder().dataDir(store).start().close())
@@ -53,7 +56,7 @@ final class OlderDirectoryTest {
 
     for (String command : List.of("verify", "dump", "repair")) {
       Ctl.expectFailure(ADVICE, "log", command, member.toString());
-      Ctl.expectFailure(ADVICE, "log", command, member.resolve("log").toString());
+      Ctl.expectFailure(ADVICE, "log", command, filesIn(member).resolve("log").toString());
     }
 
     assertThat(files()).isEqualTo(before);

@@ -6,6 +6,7 @@ import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.server.MemberClient;
 import io.balsa.kv.server.TestClusters;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.history.HashKv;
 import io.balsa.kv.state.rows.Tables;
@@ -34,7 +35,7 @@ final class InitialDataCheckTest {
       ServerConfig config = cluster.member(0).config();
       changeLastByte(config, Tables.log(revision, 0));
       cluster.member(0).start("--feature-gates=InitialCorruptCheck=true");
-      assertThat(config.dataDir().resolve("repairs")).exists();
+      assertThat(DataDirectory.filesIn(config.dataDir()).resolve("repairs")).exists();
       assertThat(client.get("key")).isEqualTo("right");
     }
   }
@@ -43,7 +44,8 @@ final class InitialDataCheckTest {
     KvStateConfig state = config.state();
     RocksSettings settings =
         new RocksSettings(state.memtableBytes(), state.blockCacheBytes(), Tables.LOG, -1);
-    try (RocksStore store = RocksStore.open(config.dataDir().resolve("state"), settings)) {
+    try (RocksStore store =
+        RocksStore.open(DataDirectory.filesIn(config.dataDir()).resolve("state"), settings)) {
       byte[] row;
       try (StoreSnapshot snapshot = store.snapshot()) {
         row = Objects.requireNonNull(snapshot.get(key)).clone();

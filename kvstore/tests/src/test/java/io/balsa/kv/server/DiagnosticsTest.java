@@ -179,14 +179,15 @@ final class DiagnosticsTest {
     assertThatThrownBy(() -> cluster.member(0).start("--wal-dir=" + walDir))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("the Raft log of this member isn't in " + walDir);
-    Files.move(cluster.member(0).dataDir().resolve("log"), walDir);
+    Files.move(
+        cluster.member(0).filesDir().resolve("log"), Files.createDirectory(walDir).resolve("log"));
     cluster.member(0).start("--wal-dir=" + walDir);
     assertThat(client.get("moved")).isEqualTo("yes");
     cluster.member(0).stop();
     assertThatThrownBy(() -> cluster.member(0).start())
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("start with --wal-dir=" + walDir);
-    Files.move(walDir, cluster.member(0).dataDir().resolve("log"));
+    Files.move(walDir.resolve("log"), cluster.member(0).filesDir().resolve("log"));
     cluster.member(0).start();
   }
 }

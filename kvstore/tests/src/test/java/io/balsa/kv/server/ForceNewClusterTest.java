@@ -108,7 +108,7 @@ final class ForceNewClusterTest {
       long lastIndex = cluster.awaitLeader().server().node().status().lastIndex();
       cluster.await(() -> cluster.member(0).server().node().status().lastIndex() >= lastIndex);
       List.of(0, 1, 2).forEach(i -> cluster.member(i).stop());
-      Path identity = cluster.member(0).dataDir().resolve("identity");
+      Path identity = cluster.member(0).filesDir().resolve("identity");
       MemberIdentity found = MemberIdentity.decode(Files.readAllBytes(identity));
       Files.write(identity, found.asOnlyMember(4711, Kind.FORCING).encode());
 

@@ -33,7 +33,7 @@ final class GrownClusterRepairTest {
         }
       }
       grown.member(0).stop();
-      FileTree.delete(grown.member(0).dataDir().resolve("log"));
+      FileTree.delete(grown.member(0).filesDir().resolve("log"));
       try (KvServer repaired = KvServer.start(firstFlags)) {
         repaired.ready().get(30, TimeUnit.SECONDS);
       }
@@ -60,7 +60,7 @@ final class GrownClusterRepairTest {
         assertThatThrownBy(() -> repair.repair(new DataCorruptionException("checksum mismatch")))
             .hasMessageContaining("doesn't know this member");
       }
-      assertThat(grown.member(1).dataDir().resolve("removed")).doesNotExist();
+      assertThat(grown.member(1).filesDir().resolve("removed")).doesNotExist();
     }
   }
 }

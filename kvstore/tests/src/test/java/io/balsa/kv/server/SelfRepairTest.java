@@ -96,7 +96,7 @@ final class SelfRepairTest {
   }
 
   private Path data(String name) {
-    return cluster.member(DAMAGED).dataDir().resolve(name);
+    return cluster.member(DAMAGED).filesDir().resolve(name);
   }
 
   private RepairRecord repairRecord() {

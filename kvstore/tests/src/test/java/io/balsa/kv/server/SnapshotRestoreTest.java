@@ -174,19 +174,19 @@ final class SnapshotRestoreTest {
   void restoreNeverOverwritesExistingData() throws Exception {
     Path file = save(dir.resolve("old"), dir.resolve("backup.db"));
     Cluster restored = TestClusters.stopped(dir.resolve("new"), 1);
-    Path draft = dir.resolve("new/m0/data.restoring/state");
+    Path draft = dir.resolve("new/m0/data.restoring/member/balsa/state");
     Files.createDirectories(draft);
     Files.writeString(draft.resolve("left"), "by an interrupted restore");
 
     restore(restored, 0, file, "--bump-revision=0");
-    assertThat(restored.member(0).dataDir().resolve("state/left")).doesNotExist();
+    assertThat(restored.member(0).filesDir().resolve("state/left")).doesNotExist();
     assertThat(dir.resolve("new/m0/data.restoring")).doesNotExist();
-    byte[] identity = Files.readAllBytes(restored.member(0).dataDir().resolve("identity"));
+    byte[] identity = Files.readAllBytes(restored.member(0).filesDir().resolve("identity"));
 
     Ctl.expectFailure(
         "isn't empty. Nothing was written",
         restoreCommand(restored, 0, file, "--initial-cluster-token=other"));
-    assertThat(restored.member(0).dataDir().resolve("identity")).hasBinaryContent(identity);
+    assertThat(restored.member(0).filesDir().resolve("identity")).hasBinaryContent(identity);
     Ctl.expectFailure(
         "--mark-compacted requires --bump-revision",
         restoreCommand(restored, 0, file, "--bump-revision=0", "--mark-compacted"));

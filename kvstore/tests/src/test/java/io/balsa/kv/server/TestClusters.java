@@ -133,7 +133,7 @@ public final class TestClusters {
 
   private static boolean hasLogChangedSinceCopy(Cluster cluster) throws IOException {
     for (ClusterMember member : cluster.allMembers()) {
-      Path log = member.dataDir().resolve("log");
+      Path log = member.filesDir().resolve("log");
       for (String name : Disk.ofSystem().list(log)) {
         Path copy = member.dir().resolve("crashed/log").resolve(name);
         if (!Files.exists(copy) || Files.mismatch(log.resolve(name), copy) >= 0) {

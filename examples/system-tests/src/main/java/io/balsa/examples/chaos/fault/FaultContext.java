@@ -208,7 +208,7 @@ public final class FaultContext {
 
   private static String identity(ClusterMember member) {
     try {
-      return Files.readString(member.dataDir().resolve("identity"), StandardCharsets.ISO_8859_1);
+      return Files.readString(member.filesDir().resolve("identity"), StandardCharsets.ISO_8859_1);
     } catch (IOException e) {
       return "none: " + e; // The member has never started, or is writing the file.
     }

@@ -16,22 +16,17 @@ final class DamagedLogs {
   private DamagedLogs() {}
 
   /** Moves the log to {@code log.damaged-N}, and retains only the latest two of these directories. */
-  static void moveAside(Disk disk, LogLocation location, Path dataDir) throws IOException {
-    Path log = location.path();
-    // A directory in --wal-dir may be the root of a disk, so it can't be renamed itself.
-    Path parent = location.isDefault() ? dataDir : log;
+  static void moveAside(Disk disk, Path log) throws IOException {
+    Path parent = log.resolveSibling("");
     TreeMap<Integer, Path> retained = retained(disk, parent);
     int number = retained.isEmpty() ? 1 : retained.lastKey() + 1;
     Path aside = parent.resolve("log.damaged-" + number);
     if (!disk.exists(log)) {
       return;
     }
-    if (location.isDefault()) {
-      disk.rename(log, aside);
-      retained.put(number, aside);
-    } else if (moveFiles(disk, log, aside)) {
-      retained.put(number, aside);
-    }
+    disk.rename(log, aside);
+    disk.force(parent);
+    retained.put(number, aside);
     while (retained.size() > RETAINED) {
       disk.deleteAll(retained.pollFirstEntry().getValue());
     }
@@ -48,21 +43,6 @@ final class DamagedLogs {
       }
     }
     return retained;
-  }
-
-  /** Returns false if there were no files. */
-  private static boolean moveFiles(Disk disk, Path from, Path to) throws IOException {
-    List<Path> files = list(disk, from).stream().filter(file -> !disk.isDirectory(file)).toList();
-    if (files.isEmpty()) {
-      return false;
-    }
-    disk.createDirectories(to);
-    for (Path file : files) {
-      disk.rename(file, to.resolve(file.getFileName()));
-    }
-    disk.force(to);
-    disk.force(from); // Otherwise, the files could reappear there after a power failure.
-    return true;
   }
 
   private static List<Path> list(Disk disk, Path directory) throws IOException {

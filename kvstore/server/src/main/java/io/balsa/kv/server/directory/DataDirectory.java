@@ -8,12 +8,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The data directory of a member, locked while the member runs. Opened and closed by the thread that runs the server.
+ *
+ * <p>The files are in {@code member/balsa}, because scripts for etcd test, move, replace and delete {@code member}.
  *
  * <pre>
  * identity     cluster and member that own the data
@@ -24,7 +25,6 @@ import org.slf4j.LoggerFactory;
  * log.location where the Raft log is, see LogLocation
  * state/       key-value state
  * snapshots/   snapshots received from a leader
- * fixtures/    self-signed certificates, see --auto-tls
  * damaged, repair, repairs, log.damaged-N   see RepairRecord and SelfRepair
  * </pre>
  */
@@ -34,9 +34,6 @@ public final class DataDirectory implements AutoCloseable {
   private static final String IDENTITY = "identity";
   private static final String LOCK = "lock";
   private static final String REMOVED = "removed";
-
-  /** Files that may exist before the first start: of the file system, and of Bitnami's scripts for etcd. */
-  private static final Set<String> HARMLESS = Set.of("lost+found", "new_member_envs", "member_id");
 
   private final Disk disk;
   private final Path dir;
@@ -62,11 +59,11 @@ public final class DataDirectory implements AutoCloseable {
    */
   public static DataDirectory open(
       Disk disk, Path dir, MemberIdentity self, Optional<Path> walDir) {
-    LogLocation logLocation = LogLocation.of(disk, dir, walDir);
+    LogLocation logLocation = LogLocation.of(disk, filesIn(dir), walDir);
     try {
       boolean isNew = !disk.exists(dir);
-      if (!isNew && verifyIdentity(disk, dir, self).isEmpty()) {
-        rejectUnknownFiles(disk, dir, logLocation);
+      if (verifyIdentity(disk, dir, self).isEmpty() && disk.exists(filesIn(dir))) {
+        rejectOwnerlessFiles(disk, filesIn(dir));
       }
       logLocation.verify();
       if (isNew) {
@@ -84,14 +81,15 @@ public final class DataDirectory implements AutoCloseable {
   private static DataDirectory lockAndOpen(
       Disk disk, Path dir, LogLocation logLocation, MemberIdentity self) {
     try {
-      disk.createDirectories(dir);
+      disk.createDirectories(filesIn(dir));
       Closeable lock = lock(disk, dir);
       try {
         Optional<MemberIdentity> found = verifyIdentity(disk, dir, self);
         if (found.isEmpty()) {
-          disk.replace(dir, IDENTITY, self.encode());
+          disk.replace(filesIn(dir), IDENTITY, self.encode());
         } else {
-          disk.force(dir); // The identity may not be durable yet if its writer crashed.
+          // The identity may not be durable yet if its writer crashed.
+          disk.force(filesIn(dir));
         }
         logLocation.recordBeforeCreation();
         return new DataDirectory(disk, dir, logLocation, lock, found.orElse(self));
@@ -116,6 +114,11 @@ public final class DataDirectory implements AutoCloseable {
         e);
   }
 
+  /** Returns the directory of Balsa's files in a data directory. */
+  public static Path filesIn(Path dir) {
+    return dir.resolve("member").resolve("balsa");
+  }
+
   /** Whether a member has started in this directory before. */
   public static boolean hasIdentity(Path dir) {
     return hasIdentity(Disk.ofSystem(), dir);
@@ -123,7 +126,7 @@ public final class DataDirectory implements AutoCloseable {
 
   public static boolean hasIdentity(Disk disk, Path dir) {
     try {
-      return disk.exists(dir.resolve(IDENTITY));
+      return disk.exists(filesIn(dir).resolve(IDENTITY));
     } catch (IOException e) {
       return false; // Opening the directory reports the error.
     }
@@ -143,7 +146,7 @@ public final class DataDirectory implements AutoCloseable {
     try {
       // First, because the other files have a meaning only in a supported format.
       Optional<MemberIdentity> owner = readIdentity(disk, dir);
-      if (disk.exists(dir.resolve(REMOVED))) {
+      if (disk.exists(filesIn(dir).resolve(REMOVED))) {
         throw new RemovedException(dir);
       }
       return owner;
@@ -158,9 +161,12 @@ public final class DataDirectory implements AutoCloseable {
    * @throws StartupException if another build of Balsa wrote the directory in a format that this one can't read
    */
   public static void requireSupportedFormat(Path dir) throws IOException {
-    Path file = dir.resolve(IDENTITY);
+    requireSupportedFormat(Disk.ofSystem(), filesIn(dir).resolve(IDENTITY));
+  }
+
+  private static void requireSupportedFormat(Disk disk, Path file) throws IOException {
     try {
-      MemberIdentity.requireSupportedFormat(Files.readAllBytes(file));
+      MemberIdentity.requireSupportedFormat(disk.read(file));
     } catch (IllegalArgumentException e) {
       throw new StartupException("the file " + file + " " + e.getMessage(), e);
     }
@@ -169,7 +175,7 @@ public final class DataDirectory implements AutoCloseable {
   /** Durably marks the member as removed, which prevents further starts. */
   public void markRemoved() {
     try {
-      disk.replace(dir, REMOVED, new byte[0]);
+      disk.replace(filesIn(dir), REMOVED, new byte[0]);
     } catch (IOException e) {
       // Not fatal: without the mark, the other members reject this member when it starts again.
       log.warn("can't mark the member in {} as removed from its cluster", dir, e);
@@ -190,29 +196,20 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Rejects a directory without an identity if it contains any files except those of an interrupted first start. */
-  private static void rejectUnknownFiles(Disk disk, Path dir, LogLocation logLocation)
-      throws IOException {
-    Optional<String> unknown =
-        disk.list(dir).stream()
-            .map(dir.toAbsolutePath().normalize()::resolve)
-            // The directory in --wal-dir may be inside the data directory. It must be empty, too.
-            .filter(file -> logLocation.isDefault() || !logLocation.path().startsWith(file))
-            .map(file -> file.getFileName().toString())
-            .filter(name -> !name.equals(LOCK) && !name.equals(IDENTITY + ".tmp"))
-            .filter(name -> !HARMLESS.contains(name))
-            .findFirst();
-    if (unknown.isPresent()) {
-      throw new StartupException(
-          "the data directory "
-              + dir
-              + " isn't a Balsa data directory: it contains '"
-              + unknown.get()
-              + "' but no identity file. Check --data-dir. If the directory belongs to a member, keep it and restore its file 'identity'");
+  private static void rejectOwnerlessFiles(Disk disk, Path files) throws IOException {
+    for (String name : disk.list(files)) {
+      if (!name.equals(LOCK) && !name.equals(IDENTITY + ".tmp")) {
+        throw new StartupException(
+            files
+                + " contains '"
+                + name
+                + "' but no identity file. Keep the directory, and restore its file 'identity'");
+      }
     }
   }
 
   private static Closeable lock(Disk disk, Path dir) throws IOException {
-    return disk.lock(dir.resolve(LOCK))
+    return disk.lock(filesIn(dir).resolve(LOCK))
         .orElseThrow(
             () ->
                 new StartupException(
@@ -220,8 +217,12 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   private static Optional<MemberIdentity> readIdentity(Disk disk, Path dir) throws IOException {
-    Path file = dir.resolve(IDENTITY);
+    Path file = filesIn(dir).resolve(IDENTITY);
     if (!disk.exists(file)) {
+      Path ofOlderFormat = dir.resolve(IDENTITY);
+      if (disk.exists(ofOlderFormat) && !disk.isDirectory(ofOlderFormat)) {
+        requireSupportedFormat(disk, ofOlderFormat);
+      }
       return Optional.empty();
     }
     try {
@@ -266,13 +267,13 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   public KnownMembers knownMembers() {
-    return new KnownMembers(disk, dir, identity);
+    return new KnownMembers(disk, filesIn(dir), identity);
   }
 
   /** Replaces the identity; durable on return. */
   public void changeIdentity(MemberIdentity changed) {
     try {
-      disk.replace(dir, IDENTITY, changed.encode());
+      disk.replace(filesIn(dir), IDENTITY, changed.encode());
       identity = changed;
     } catch (IOException e) {
       throw unusable(dir, e);
@@ -295,7 +296,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Returns the directory of a stopped member's Raft log. */
   public static Path findLog(Path dir) throws IOException {
-    return LogLocation.recorded(Disk.ofSystem(), dir).orElse(dir.resolve("log"));
+    return LogLocation.recorded(Disk.ofSystem(), filesIn(dir)).orElse(filesIn(dir).resolve("log"));
   }
 
   /**
@@ -311,16 +312,16 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Moves the damaged Raft log aside for later analysis, so that a new log can be created. */
   public void moveLogAside() throws IOException {
-    DamagedLogs.moveAside(disk, logLocation, dir);
+    DamagedLogs.moveAside(disk, logLocation.path());
     logLocation.forget();
   }
 
   public Path state() {
-    return dir.resolve("state");
+    return filesIn(dir).resolve("state");
   }
 
   public Path snapshots() {
-    return dir.resolve("snapshots");
+    return filesIn(dir).resolve("snapshots");
   }
 
   /** Releases the lock. Idempotent. */

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The directory of a member's Raft log: {@code log} in the data directory, or the directory in {@code --wal-dir}.
+ * The directory of a member's Raft log: {@code log} among the member's other files, or in {@code --wal-dir}.
  *
  * <p>The data directory records the location and the id of the log. Therefore a start is refused if {@code --wal-dir}
  * names the wrong directory or the log's disk isn't mounted. A log that was moved is recognized by its id.
@@ -22,7 +22,7 @@ final class LogLocation {
    * The file "log.location" in the data directory:
    *
    *   id=0123456789abcdef     the id in the log's file "store"; empty until the log has been created
-   *   path=/fast-disk/wal     the rest of the file, because a path may contain line breaks
+   *   path=/fast-disk/log     the rest of the file, because a path may contain line breaks
    *
    * A directory in --wal-dir is recorded before the log is created in it. If the member crashes between these steps, no
    * id is recorded, and the next start accepts the directory even if it contains files.
@@ -31,32 +31,32 @@ final class LogLocation {
 
   private static final Pattern TEXT =
       Pattern.compile("id=([0-9a-f]{16})?\npath=(.+)\n", Pattern.DOTALL);
-  private static final String DEFAULT_NAME = "log";
+  private static final String NAME = "log";
 
   private record Recorded(Optional<String> id, Path path) {}
 
   private final Disk disk;
-  private final Path dataDir;
+  private final Path files;
   private final Path path;
   private final boolean isDefault;
 
-  private LogLocation(Disk disk, Path dataDir, Path path, boolean isDefault) {
+  private LogLocation(Disk disk, Path files, Path path, boolean isDefault) {
     this.disk = disk;
-    this.dataDir = dataDir;
+    this.files = files;
     this.path = path;
     this.isDefault = isDefault;
   }
 
-  static LogLocation of(Disk disk, Path dataDir, Optional<Path> walDir) {
-    Path inside = dataDir.resolve(DEFAULT_NAME);
-    Path path = walDir.map(dir -> dir.toAbsolutePath().normalize()).orElse(inside);
+  static LogLocation of(Disk disk, Path files, Optional<Path> walDir) {
+    Path inside = files.resolve(NAME);
+    Path path = walDir.map(dir -> dir.toAbsolutePath().normalize().resolve(NAME)).orElse(inside);
     boolean isDefault = path.equals(inside.toAbsolutePath().normalize()) || path.equals(inside);
-    return new LogLocation(disk, dataDir, isDefault ? inside : path, isDefault);
+    return new LogLocation(disk, files, isDefault ? inside : path, isDefault);
   }
 
   /** Returns the directory that the last start recorded; empty if the member has created no log yet. */
-  static Optional<Path> recorded(Disk disk, Path dataDir) throws IOException {
-    return of(disk, dataDir, Optional.empty()).read().map(Recorded::path);
+  static Optional<Path> recorded(Disk disk, Path files) throws IOException {
+    return of(disk, files, Optional.empty()).read().map(Recorded::path);
   }
 
   Path path() {
@@ -79,7 +79,7 @@ final class LogLocation {
     if (isDefault && recorded.map(Recorded::path).orElse(path).equals(path)) {
       return; // Opening the log detects a missing or damaged log, and self-repair replaces it.
     }
-    Path last = recorded.map(Recorded::path).orElse(dataDir.resolve(DEFAULT_NAME));
+    Path last = recorded.map(Recorded::path).orElse(files.resolve(NAME));
     Optional<String> expected =
         recorded.isPresent() ? recorded.get().id() : FileLogAudit.findId(disk, last);
     Optional<String> found = FileLogAudit.findId(disk, path);
@@ -112,7 +112,7 @@ final class LogLocation {
         + " but was last in "
         + last
         + ". Either start with --wal-dir="
-        + last
+        + last.getParent()
         + ", or move all files from there to "
         + path;
   }
@@ -121,11 +121,10 @@ final class LogLocation {
     Optional<String> unknown = names().stream().findFirst();
     if (unknown.isPresent()) {
       throw new StartupException(
-          "--wal-dir="
-              + path
+          path
               + " isn't empty: it contains '"
               + unknown.get()
-              + "'. Choose an empty directory for the log of a new member");
+              + "'. Move it away if it is the log of a former member, or correct --wal-dir");
     }
   }
 
@@ -156,7 +155,7 @@ final class LogLocation {
   }
 
   private Optional<Recorded> read() throws IOException {
-    Path file = dataDir.resolve(FILE);
+    Path file = files.resolve(FILE);
     if (!disk.exists(file)) {
       return Optional.empty();
     }
@@ -166,7 +165,7 @@ final class LogLocation {
           file + " is damaged. Delete it if --wal-dir names the directory with this member's log");
     }
     return Optional.of(
-        new Recorded(Optional.ofNullable(text.group(1)), dataDir.resolve(text.group(2))));
+        new Recorded(Optional.ofNullable(text.group(1)), files.resolve(text.group(2))));
   }
 
   private void write(Recorded location) throws IOException {
@@ -174,8 +173,8 @@ final class LogLocation {
         "id="
             + location.id().orElse("")
             + "\npath="
-            + (isDefault ? DEFAULT_NAME : location.path().toString())
+            + (isDefault ? NAME : location.path().toString())
             + "\n";
-    disk.replace(dataDir, FILE, text.getBytes(StandardCharsets.UTF_8));
+    disk.replace(files, FILE, text.getBytes(StandardCharsets.UTF_8));
   }
 }

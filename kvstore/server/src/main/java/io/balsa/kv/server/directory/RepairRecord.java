@@ -38,9 +38,9 @@ public final class RepairRecord {
   private final Disk disk;
   private final Path dir;
 
-  public RepairRecord(Disk disk, Path dir) {
+  public RepairRecord(Disk disk, Path dataDir) {
     this.disk = disk;
-    this.dir = dir;
+    this.dir = DataDirectory.filesIn(dataDir);
   }
 
   /** A repair in progress: the damage, and the new member that replaces the old one. */

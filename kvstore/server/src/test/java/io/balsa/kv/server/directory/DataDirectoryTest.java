@@ -1,5 +1,6 @@
 package io.balsa.kv.server.directory;
 
+import static io.balsa.kv.server.directory.DataDirectory.filesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,9 +31,10 @@ final class DataDirectoryTest {
   void newDirectoryGetsIdentity() throws IOException {
     Path dir = parent.resolve("deep/er");
     open(dir, SELF).close();
-    assertThat(MemberIdentity.decode(Files.readAllBytes(dir.resolve("identity")))).isEqualTo(SELF);
+    assertThat(MemberIdentity.decode(Files.readAllBytes(filesIn(dir).resolve("identity"))))
+        .isEqualTo(SELF);
     open(dir, SELF).close();
-    assertThat(namesIn(dir)).containsExactlyInAnyOrder("identity", "lock");
+    assertThat(namesIn(filesIn(dir))).containsExactlyInAnyOrder("identity", "lock");
   }
 
   @Test
@@ -66,10 +68,16 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void directoryWithUnknownFilesIsRejectedUnchanged() throws IOException {
-    Files.writeString(parent.resolve("precious.txt"), "don't touch");
-    refused(SELF, "it contains 'precious.txt'");
-    assertThat(namesIn(parent)).containsExactly("precious.txt");
+  void dataWithoutIdentityIsRejectedUnchanged() throws IOException {
+    Files.createDirectories(filesIn(parent).resolve("state"));
+    refused(SELF, "contains 'state' but no identity file");
+    assertThat(namesIn(filesIn(parent))).containsExactly("state");
+  }
+
+  @Test
+  void olderLayoutIsNotTakenForAnEmptyDirectory() throws IOException {
+    Files.writeString(parent.resolve("identity"), "balsa-data-format=3\n");
+    refused(SELF, "has the data format 3");
   }
 
   @Test
@@ -85,10 +93,10 @@ final class DataDirectoryTest {
 
   @Test
   void filesOfInterruptedFirstStartAreAccepted() throws IOException {
-    Files.writeString(parent.resolve("lock"), "");
-    Files.writeString(parent.resolve("identity.tmp"), "half");
+    Files.writeString(Files.createDirectories(filesIn(parent)).resolve("lock"), "");
+    Files.writeString(filesIn(parent).resolve("identity.tmp"), "half");
     open(parent, SELF).close();
-    assertThat(namesIn(parent)).containsExactlyInAnyOrder("identity", "lock");
+    assertThat(namesIn(filesIn(parent))).containsExactlyInAnyOrder("identity", "lock");
   }
 
   @Test
@@ -105,13 +113,13 @@ final class DataDirectoryTest {
   @Test
   void damagedIdentityIsRejected() throws IOException {
     open(parent, SELF).close();
-    Path file = parent.resolve("identity");
+    Path file = filesIn(parent).resolve("identity");
     String text = Files.readString(file);
     Files.writeString(file, text.replace("name=n1", "name=n2"));
     refused(SELF, "is damaged");
     Files.writeString(file, "");
     refused(SELF, "isn't a Balsa identity file");
-    Files.writeString(file, text.replace("balsa-data-format=3", "balsa-data-format=9"));
+    Files.writeString(file, text.replace("balsa-data-format=4", "balsa-data-format=9"));
     refused(SELF, "has the data format 9");
   }
 
@@ -127,11 +135,11 @@ final class DataDirectoryTest {
     Path unmounted = Files.move(disk, parent.resolve("unmounted"));
     assertWalDirRefused(dir, disk, "If its disk isn't mounted, mount it");
     Path other = parent.resolve("other");
-    createLog(other);
+    createLog(other.resolve("log"));
     assertWalDirRefused(dir, other, "contains the Raft log of another member");
     assertWalDirRefused(dir, parent.resolve("empty"), "was last in " + disk);
     DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(unmounted)).close();
-    assertThat(DataDirectory.findLog(dir)).isEqualTo(disk);
+    assertThat(DataDirectory.findLog(dir)).isEqualTo(disk.resolve("log"));
   }
 
   /** Opening the log must report the damage, so that the member repairs itself. */
@@ -144,7 +152,7 @@ final class DataDirectoryTest {
       createLog(directory.log());
       directory.recordLogLocation();
     }
-    Path store = disk.resolve("store");
+    Path store = disk.resolve("log/store");
     Files.writeString(
         store, Files.readString(store).replaceFirst("id \\w+", "id " + "0".repeat(16)));
     try (DataDirectory directory =
@@ -155,10 +163,10 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void newMemberNeedsEmptyWalDir() throws IOException {
+  void newMemberNeedsEmptyLogDirectory() throws IOException {
     Path disk = parent.resolve("disk");
-    Files.createDirectories(disk.resolve("lost+found"));
-    Path file = Files.writeString(disk.resolve("precious.txt"), "don't touch");
+    Files.createDirectories(disk.resolve("log"));
+    Path file = Files.writeString(disk.resolve("log/precious.txt"), "don't touch");
     Path dir = parent.resolve("member");
     assertWalDirRefused(dir, disk, "isn't empty: it contains 'precious.txt'");
     assertThat(dir).doesNotExist();
@@ -167,11 +175,11 @@ final class DataDirectoryTest {
   }
 
   @Test
-  void newMemberAcceptsWalDirAndFilesOfBitnamiInDataDirectory() throws IOException {
+  void newMemberAcceptsWalDirAndOtherFilesInDataDirectory() throws IOException {
     Path disk = Files.createDirectories(parent.resolve("disk/wal"));
-    Files.writeString(parent.resolve("new_member_envs"), "ETCD_NAME=n1");
+    Files.writeString(parent.resolve("state"), "of an installer");
     DataDirectory.open(Disk.ofSystem(), parent, SELF, Optional.of(disk)).close();
-    assertThat(namesIn(parent)).contains("identity", "new_member_envs");
+    assertThat(namesIn(parent)).containsExactlyInAnyOrder("disk", "member", "state");
   }
 
   private static DataDirectory open(Path dir, MemberIdentity self) {

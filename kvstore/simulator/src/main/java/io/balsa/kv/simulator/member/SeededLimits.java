@@ -49,8 +49,8 @@ final class SeededLimits {
 
   Path logDir() {
     return choose("own disk for the log", 0, 0, 0, 1) == 1
-        ? Path.of("/wal")
-        : SimMember.DATA_DIR.resolve("log");
+        ? Path.of("/wal/log")
+        : SimMember.FILES_DIR.resolve("log");
   }
 
   List<String> flags() {

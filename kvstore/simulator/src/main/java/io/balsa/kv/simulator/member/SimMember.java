@@ -5,6 +5,7 @@ import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.testkit.world.SimDisk;
@@ -24,7 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class SimMember {
   public static final Path DATA_DIR = Path.of("/data");
 
-  public static final Path STATE_DIR = DATA_DIR.resolve("state");
+  static final Path FILES_DIR = DataDirectory.filesIn(DATA_DIR);
+
+  public static final Path STATE_DIR = FILES_DIR.resolve("state");
 
   final SimMembers machines;
   private final String name;
@@ -66,7 +69,7 @@ public final class SimMember {
     List<String> all = new ArrayList<>(machines.limits.flags());
     all.add("--name=" + name);
     all.add("--data-dir=" + DATA_DIR);
-    all.add("--wal-dir=" + logDir);
+    all.add("--wal-dir=" + logDir.getParent());
     all.add("--listen-peer-urls=http://0.0.0.0:2380");
     all.add("--initial-advertise-peer-urls=" + peerUrl());
     all.add("--advertise-client-urls=" + clientUrl());
@@ -122,7 +125,8 @@ public final class SimMember {
   /** Returns the identity in the data directory, even that of a removed member. */
   public Optional<MemberIdentity> identity() {
     try {
-      return Optional.of(MemberIdentity.decode(disk.files().content(DATA_DIR.resolve("identity"))));
+      return Optional.of(
+          MemberIdentity.decode(disk.files().content(FILES_DIR.resolve("identity"))));
     } catch (IOException missing) {
       return Optional.empty();
     }
@@ -204,7 +208,7 @@ public final class SimMember {
             Optional.empty(),
             false,
             (bytes, total) -> {});
-    logDir = DATA_DIR.resolve("log");
+    logDir = FILES_DIR.resolve("log");
     SimProcess tool = machines.world.newProcess(name);
     SimEnvironment environment = new SimEnvironment(this, tool);
     CompletableFuture<MemberRestorer.Result> result =

@@ -105,7 +105,7 @@ final class SimMemberTest {
     first.restart();
     assertThat(
             world.await(
-                () -> first.disk().files().exists(SimMember.DATA_DIR.resolve("repair")), MINUTE))
+                () -> first.disk().files().exists(SimMember.FILES_DIR.resolve("repair")), MINUTE))
         .isTrue();
     SimMember copy = machines.create("copy");
     copy.copyDiskFrom(first);

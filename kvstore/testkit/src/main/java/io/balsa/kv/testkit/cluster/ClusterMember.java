@@ -5,6 +5,7 @@ import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.server.KvServer;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.HarnessException;
@@ -127,6 +128,11 @@ public final class ClusterMember {
 
   public Path dataDir() {
     return dir().resolve("data");
+  }
+
+  /** Returns the directory of the log, the state and the identity. */
+  public Path filesDir() {
+    return DataDirectory.filesIn(dataDir());
   }
 
   public Path logFile() {
