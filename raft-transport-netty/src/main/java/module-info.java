@@ -14,6 +14,7 @@ module io.balsa.raft.transport.netty {
   requires io.netty.common;
   requires io.netty.transport;
   requires io.netty.transport.classes.epoll;
+  requires io.netty.transport.unix.common;
   requires java.naming;
   requires org.slf4j;
   requires static com.google.errorprone.annotations;

@@ -2,6 +2,7 @@ package io.balsa.kv.client;
 
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.UnixUrl;
 import io.balsa.kv.proto.AuthGrpc;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.AuthenticateResponse;
@@ -107,22 +108,28 @@ public final class StoreClientBuilder {
     return new StoreClient(new ClusterChannel(members, Optional.of(timeout), retries), channels);
   }
 
-  private NettyChannelBuilder channel(String url) {
+  private static NettyChannelBuilder tcpChannel(String url) {
     Optional<HostAndPort> member =
         HostAndPort.parse(url.replaceFirst("^https?://", "").replaceFirst("/$", ""));
     if (member.isEmpty()) {
       throw new IllegalArgumentException(
-          "'" + url + "' isn't of the form http://host:port or https://host:port");
+          "'" + url + "' isn't of the form http://host:port, https://host:port or unix(s)://path");
     }
+    return NettyChannelBuilder.forTarget(MemberTarget.of(member.get()));
+  }
+
+  private NettyChannelBuilder channel(String url) {
     NettyChannelBuilder channel =
-        NettyChannelBuilder.forTarget(MemberTarget.of(member.get()))
+        UnixUrl.parse(url)
+            .map(UnixChannels::to)
+            .orElseGet(() -> tcpChannel(url))
             .maxInboundMessageSize(Integer.MAX_VALUE);
     if (retries) {
       channel.keepAliveTime(PING_SECONDS, TimeUnit.SECONDS);
     }
     transport.accept(channel);
     channel.intercept(new IdleRaceInterceptor());
-    boolean isTls = url.startsWith("https://") || (tls != null && !url.startsWith("http://"));
+    boolean isTls = url.matches("(https|unixs):.*") || (tls != null && !url.startsWith("http://"));
     return isTls ? channel.sslContext(tls) : channel.usePlaintext();
   }
 }

@@ -5,6 +5,7 @@ import io.balsa.kv.model.UsageException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,6 +40,14 @@ public record InitialCluster(SortedMap<String, List<URI>> peerUrls, String token
     long distinct = members.values().stream().flatMap(List::stream).distinct().count();
     if (urls != distinct) {
       throw new UsageException("--initial-cluster has the same URL more than once: " + text);
+    }
+    for (List<URI> ofMember : members.values()) {
+      ofMember.sort(Comparator.comparing(URI::toString));
+      if (MemberUrls.endpoint(ofMember).length() > MemberUrls.ENDPOINT_LENGTH_MAX) {
+        throw new UsageException(
+            "--initial-cluster: the URLs of a member have more than %d characters; remove some of %s"
+                .formatted(MemberUrls.ENDPOINT_LENGTH_MAX, ofMember));
+      }
     }
     return new InitialCluster(members, token);
   }

@@ -1,7 +1,6 @@
 package io.balsa.kv.members;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.request.MemberDirectory;
@@ -113,10 +112,9 @@ public final class MemberList implements MemberDirectory {
     return new MemberId(member.getID()).toNodeId();
   }
 
-  /** Returns the transport's form of the first peer URL. */
+  /** Returns the transport's form of the peer URLs. */
   public static String endpoint(Member member) {
-    URI url = URI.create(member.getPeerURLs(0));
-    return url.getScheme() + "://" + HostAndPort.of(url);
+    return MemberUrls.endpoint(member.getPeerURLsList().stream().map(URI::create).toList());
   }
 
   /** Omits the id and the role, which the membership itself contains. */

@@ -8,6 +8,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerNetwork;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -16,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The leader's part of a self-repair. A request alone proves nothing, because it may come from a copy of the member's
  * directory on another host. The leader therefore checks twice, two election timeouts apart, that the old member isn't
- * connected, and that the process at the member's own peer URL confirms the request. Thread-safe; no method blocks.
+ * connected, and that the process at one of its peer URLs confirms the request. Thread-safe; no method blocks.
  */
 public final class MemberReplacer {
   private static final Logger log = LoggerFactory.getLogger(MemberReplacer.class);
@@ -48,7 +49,7 @@ public final class MemberReplacer {
       // Only the process at the new member's URL may finish an interrupted repair.
       return CompletableFuture.completedFuture(replacement)
           .thenCompose(id -> check(request, id))
-          .thenAccept(url -> {});
+          .thenAccept(urls -> {});
     }
 
     return CompletableFuture.completedFuture(old)
@@ -66,41 +67,60 @@ public final class MemberReplacer {
             () -> log.warn("replaced member {}, whose data is damaged, by {}", old, replacement));
   }
 
-  /** Returns the URL at which the request was confirmed. */
-  private CompletableFuture<String> check(Replacement request, MemberId member) {
+  /** Returns the URLs at one of which the request was confirmed. */
+  private CompletableFuture<List<String>> check(Replacement request, MemberId member) {
     if (request.getClusterId() != context.clusterId()) {
       throw new IllegalArgumentException(
           "this member belongs to cluster " + Long.toHexString(context.clusterId()));
     }
-    String url = urlOf(member);
-    requireGone(member, url);
-    return network
-        .confirm(URI.create(url), request, CONFIRMATION_TIMEOUT)
+    List<String> urls = urlsOf(member);
+    requireGone(member, urls);
+    return confirmAtAny(urls, request)
         .handle(
             (confirmed, failure) -> {
               if (failure != null) {
                 throw new IllegalStateException(
                     "the leader doesn't reach the damaged member at its peer URL "
-                        + url
+                        + String.join(" or ", urls)
                         + " ("
                         + KvException.unwrap(failure).getMessage()
                         + ")");
               }
-              return url;
+              return urls;
             });
   }
 
-  private void requireGone(MemberId old, String url) {
+  private CompletableFuture<Boolean> confirmAtAny(List<String> urls, Replacement request) {
+    CompletableFuture<Boolean> any = new CompletableFuture<>();
+    CompletableFuture<?>[] attempts =
+        urls.stream()
+            .map(url -> network.confirm(URI.create(url), request, CONFIRMATION_TIMEOUT))
+            .map(attempt -> attempt.thenRun(() -> any.complete(true)))
+            .toArray(CompletableFuture<?>[]::new);
+    var unused =
+        CompletableFuture.allOf(attempts)
+            .whenComplete(
+                (all, failure) ->
+                    any.completeExceptionally(
+                        failure == null ? new IllegalStateException("it has no URL") : failure));
+    return any;
+  }
+
+  private void requireGone(MemberId old, List<String> urls) {
     if (!context.replica().status().isLeader()) {
       throw new IllegalStateException("this member isn't the leader");
     }
-    if (changer.isConnected(old) || !urlOf(old).equals(url)) {
+    if (changer.isConnected(old) || !urlsOf(old).equals(urls)) {
       throw new IllegalStateException(
-          "member " + old + " is running at " + urlOf(old) + ", so this directory is a copy");
+          "member "
+              + old
+              + " is running at "
+              + String.join(" or ", urlsOf(old))
+              + ", so this directory is a copy");
     }
   }
 
-  private String urlOf(MemberId id) {
-    return members.member(id).orElseThrow(KvError.MEMBER_NOT_FOUND::exception).getPeerURLs(0);
+  private List<String> urlsOf(MemberId id) {
+    return members.member(id).orElseThrow(KvError.MEMBER_NOT_FOUND::exception).getPeerURLsList();
   }
 }

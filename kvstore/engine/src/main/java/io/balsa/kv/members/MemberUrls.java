@@ -2,30 +2,39 @@ package io.balsa.kv.members;
 
 import io.balsa.kv.api.HostAndPort;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.UnixUrl;
 import io.balsa.kv.model.UsageException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.UnixDomainSocketAddress;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
-/** Parses the URLs of members in flags and requests. Each URL has a host and a port. */
+/** Parses the URLs of members in flags and requests. Each URL has a host and a port, or is a {@link UnixUrl}. */
 public final class MemberUrls {
   private static final int PEER_URLS_MAX = 16;
 
   /** Enough for the longest host name. */
   private static final int URL_LENGTH_MAX = 300;
 
+  /** The limit of an endpoint in Raft's membership. */
+  static final int ENDPOINT_LENGTH_MAX = 1000;
+
   private MemberUrls() {}
 
-  /** Parses one or more URLs. Throws a {@link UsageException} if any of them isn't {@code http(s)://host:port}. */
+  /** Parses one or more URLs. Throws a {@link UsageException} if any of them is malformed. */
   public static List<URI> parse(String flag, String text) {
     List<URI> urls =
         Arrays.stream(text.split(","))
             .map(String::strip)
             .filter(url -> !url.isEmpty())
             .map(url -> parseOne(flag, url))
+            .distinct()
             .toList();
     if (urls.isEmpty()) {
       throw new UsageException("--" + flag + " needs at least one URL");
@@ -40,11 +49,18 @@ public final class MemberUrls {
     } catch (URISyntaxException e) {
       throw new UsageException("--" + flag + ": '" + text + "' isn't a URL");
     }
-    boolean hasScheme = "http".equals(url.getScheme()) || isTls(url);
+    if (unix(url).isPresent() && !url.isOpaque()) {
+      return url;
+    }
+    boolean hasScheme = text.matches("https?:.*");
     boolean hasPath = url.getPath() != null && !url.getPath().isEmpty();
     if (!hasScheme || HostAndPort.find(url).isEmpty() || hasPath) {
       throw new UsageException(
-          "--" + flag + ": '" + text + "' isn't of the form http://host:port or https://host:port");
+          "--"
+              + flag
+              + ": '"
+              + text
+              + "' isn't of the form http://host:port, https://host:port or unix(s)://path");
     }
     return url;
   }
@@ -52,7 +68,7 @@ public final class MemberUrls {
   /**
    * Returns the peer URLs of a request, distinct and sorted.
    *
-   * @throws io.balsa.kv.api.KvException unless there are 1 to 16 URLs of the form {@code http(s)://host:port}
+   * @throws io.balsa.kv.api.KvException unless there are 1 to 16 valid URLs
    */
   static List<String> ofRequest(Collection<String> urls) {
     if (!arePeerUrls(urls)) {
@@ -64,6 +80,7 @@ public final class MemberUrls {
   static boolean arePeerUrls(Collection<String> urls) {
     return !urls.isEmpty()
         && urls.size() <= PEER_URLS_MAX
+        && String.join(",", urls).length() <= ENDPOINT_LENGTH_MAX
         && urls.stream().allMatch(MemberUrls::isPeerUrl);
   }
 
@@ -73,18 +90,48 @@ public final class MemberUrls {
       return text.length() <= URL_LENGTH_MAX
           && url.getQuery() == null
           && url.getRawFragment() == null
-          && HostAndPort.of(url).port() > 0;
+          && !text.contains(",")
+          && (unix(url).isPresent() || hasFixedPort(url));
     } catch (UsageException e) {
       return false;
     }
   }
 
   public static boolean isTls(URI url) {
-    return "https".equals(url.getScheme());
+    return "https".equals(url.getScheme()) || "unixs".equals(url.getScheme());
+  }
+
+  private static Optional<UnixUrl> unix(URI url) {
+    return UnixUrl.parse(url.toString());
+  }
+
+  /** Whether the URL has a TCP port other than 0. */
+  public static boolean hasFixedPort(URI url) {
+    return unix(url).isEmpty() && HostAndPort.of(url).port() > 0;
+  }
+
+  /** Returns the name for which the server's certificate must be valid. */
+  public static String host(URI url) {
+    return unix(url).map(UnixUrl::host).orElseGet(() -> HostAndPort.of(url).host());
+  }
+
+  /** Returns the transport's form of the URLs. */
+  public static String endpoint(List<URI> urls) {
+    return urls.stream()
+        .map(
+            url ->
+                unix(url).isPresent()
+                    ? url.toString()
+                    : url.getScheme() + "://" + HostAndPort.of(url))
+        .collect(Collectors.joining(","));
   }
 
   /** Returns the address to listen on, which is unresolved if DNS doesn't know the host name. May block on DNS. */
-  public static InetSocketAddress address(URI url) {
+  public static SocketAddress address(URI url) {
+    Optional<UnixUrl> unix = unix(url);
+    if (unix.isPresent()) {
+      return UnixDomainSocketAddress.of(unix.get().file());
+    }
     HostAndPort address = HostAndPort.of(url);
     return new InetSocketAddress(address.host(), address.port());
   }
@@ -96,14 +143,17 @@ public final class MemberUrls {
 
   /** Whether the host is a wildcard, which is valid for listening but not for connecting. */
   public static boolean isWildcard(URI url) {
-    String host = HostAndPort.of(url).host();
-    return host.equals("0.0.0.0") || host.equals("::");
+    String host = host(url);
+    return unix(url).isEmpty() && (host.equals("0.0.0.0") || host.equals("::"));
   }
 
-  /** Whether the host is a loopback address. Checks only the text and doesn't resolve names. */
+  /** Whether only this host can reach the URL. Checks only the text and doesn't resolve names. */
   public static boolean isLoopback(URI url) {
-    String host = HostAndPort.of(url).host();
-    return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
+    String host = host(url);
+    return unix(url).isPresent()
+        || host.equals("localhost")
+        || host.startsWith("127.")
+        || host.equals("::1");
   }
 
   public static List<String> texts(List<URI> urls) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * distinguishes them, too.
  *
  * @param name the authenticated user, or the common name of the client's certificate; empty if unknown
- * @param host the client's IP address; empty for calls within this process
+ * @param host the client's IP address; empty for Unix sockets and for calls within this process
  */
 public record ClientId(String name, String host) {
 

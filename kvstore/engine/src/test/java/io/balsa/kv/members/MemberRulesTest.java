@@ -39,7 +39,9 @@ final class MemberRulesTest {
         "https://a:1",
         "http://[::1]:2380",
         "http://h:65535",
-        "http://1.2.3.4:1"
+        "http://1.2.3.4:1",
+        "unix://a:1",
+        "unixs:///run/a"
       })
   void urlWithHostAndPortIsAccepted(String url) {
     assertThat(MemberUrls.arePeerUrls(List.of(url))).isTrue();
@@ -56,7 +58,11 @@ final class MemberRulesTest {
         "http://a:1/",
         "http://a:1?b",
         "mailto:a",
-        "unix://a:1",
+        "unix://",
+        "unix:///",
+        "unix:a",
+        "unix://a,b",
+        "unix://a%00",
         "http://:1",
         "http://a b:1",
         "http://a:x"

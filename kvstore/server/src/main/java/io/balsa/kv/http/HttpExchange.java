@@ -8,6 +8,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -31,6 +32,8 @@ import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -89,10 +92,12 @@ public final class HttpExchange {
     return head.headers();
   }
 
-  /** Whether the client runs on the same host and connected to a loopback address. */
+  /** Whether the client runs on the same host and connected to a loopback address or a Unix socket. */
   public boolean isFromLoopback() {
-    return channel.remoteAddress() instanceof InetSocketAddress client
-        && client.getAddress().isLoopbackAddress();
+    SocketAddress client = channel.remoteAddress();
+    return client instanceof InetSocketAddress tcp
+        ? tcp.getAddress().isLoopbackAddress()
+        : client instanceof DomainSocketAddress || client instanceof UnixDomainSocketAddress;
   }
 
   /** Returns the body, which the caller must not change. */

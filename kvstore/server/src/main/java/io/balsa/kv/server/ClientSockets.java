@@ -8,6 +8,7 @@ import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
+import java.net.SocketAddress;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,8 +32,8 @@ final class ClientSockets {
   static ClientSockets bind(
       List<URI> urls, String purpose, boolean reusePort, ResourceStack resources) {
     ClientSockets sockets = new ClientSockets();
-    Map<String, List<URI>> byAddress =
-        urls.stream().collect(groupingBy(URI::getAuthority, LinkedHashMap::new, toList()));
+    Map<SocketAddress, List<URI>> byAddress =
+        urls.stream().collect(groupingBy(MemberUrls::address, LinkedHashMap::new, toList()));
     for (List<URI> sameAddress : byAddress.values()) {
       URI url = sameAddress.get(0);
       ReservedPort socket = ReservedPort.bind(MemberUrls.address(url), purpose, reusePort);

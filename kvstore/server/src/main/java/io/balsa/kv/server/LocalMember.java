@@ -39,6 +39,7 @@ import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -222,21 +223,24 @@ public final class LocalMember {
         .filter(member -> member.getPeerURLsCount() > 0)
         .forEach(
             member -> transport.setEndpoint(MemberList.node(member), MemberList.endpoint(member)));
-    known
-        .member(self)
-        .flatMap(member -> member.getPeerURLsList().stream().findFirst())
-        .ifPresent(
-            url -> warnIfRefusedByUrl(self, URI.create(url), config.urls().listenPeer().get(0)));
+    known.member(self).ifPresent(member -> warnIfSchemesDiffer(self, member.getPeerURLsList()));
   }
 
-  private static void warnIfRefusedByUrl(MemberId self, URI peerUrl, URI listen) {
-    if (MemberUrls.isTls(listen) && !MemberUrls.isTls(peerUrl)) {
+  /** Only a warning, because a single member needs no peers, and a proxy may add or remove TLS. */
+  private void warnIfSchemesDiffer(MemberId self, List<String> listed) {
+    List<URI> listen = config.urls().listenPeer();
+    boolean acceptsPlaintext = !listen.stream().allMatch(MemberUrls::isTls);
+    if (!listed.isEmpty()
+        && listed.stream()
+            .map(URI::create)
+            .noneMatch(
+                url -> MemberUrls.isTls(url) ? config.peerTls().isEnabled() : acceptsPlaintext)) {
       log.warn(
-          "the other members can't connect to this member: --listen-peer-urls requires TLS, but this member's peer URL"
-              + " in the member list is {}. Run: etcdctl member update {} --peer-urls=https://{}",
-          peerUrl,
-          self,
-          peerUrl.getAuthority());
+          "the other members can't connect to this member: --listen-peer-urls is {}, but its peer URLs in the member list"
+              + " are {}. Use TLS in both or in neither: correct the flag, or run etcdctl member update {} --peer-urls=URL",
+          listen,
+          listed,
+          self);
     }
   }
 

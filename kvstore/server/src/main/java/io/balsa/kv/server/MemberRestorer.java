@@ -146,11 +146,6 @@ public final class MemberRestorer {
     flags.add("--initial-cluster-token=" + options.initialClusterToken());
     flags.add("--initial-advertise-peer-urls=" + options.initialAdvertisePeerUrls());
     options.dataDir().ifPresent(dir -> flags.add("--data-dir=" + dir));
-    if (options.initialAdvertisePeerUrls().startsWith("https:")) {
-      // Nothing listens here, but the flags of a member must be consistent.
-      flags.add("--listen-peer-urls=https://localhost:2380");
-      flags.add("--peer-auto-tls");
-    }
     if (!options.initialCluster().isEmpty()) {
       flags.add("--initial-cluster=" + options.initialCluster());
     }

@@ -160,7 +160,7 @@ final class TcpFrontend implements Frontend {
         config.name(),
         context.self(),
         Long.toHexString(context.clusterId()),
-        clientSockets.stream().map(ReservedPort::address).toList());
+        clientSockets.stream().map(ReservedPort::localAddress).toList());
     return port::stopAccepting;
   }
 

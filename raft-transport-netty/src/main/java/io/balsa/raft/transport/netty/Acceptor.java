@@ -56,9 +56,10 @@ final class Acceptor {
     this.refused = new RefusedConnections(settings.config().self());
   }
 
-  ChannelHandler childHandler() {
+  ChannelHandler childHandler(Address listener) {
     return ConnectionPipeline.endingWith(
-        settings.security().inbound(), frames -> new InboundConnection(this, settings, frames));
+        settings.security().inbound(listener),
+        frames -> new InboundConnection(this, settings, frames));
   }
 
   /**
@@ -191,6 +192,9 @@ final class Acceptor {
 
   /** Returns the IP address of the host at the other end, or 0.0.0.0 if the connection is already closed. */
   static InetAddress addressOf(Channel channel) {
+    if (SocketTypes.isUnix(channel)) {
+      return InetAddress.getLoopbackAddress();
+    }
     return channel.remoteAddress() instanceof InetSocketAddress address
         ? address.getAddress()
         : new InetSocketAddress(0).getAddress();

@@ -6,6 +6,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -52,13 +53,16 @@ final class AddressLookup implements AutoCloseable {
   }
 
   /** Resolves the address. Listeners of the future run on {@code loop}. */
-  Future<InetSocketAddress> lookUp(InetSocketAddress address, EventExecutor loop) {
+  Future<SocketAddress> lookUp(SocketAddress socket, EventExecutor loop) {
+    if (!(socket instanceof InetSocketAddress address)) {
+      return loop.newSucceededFuture(socket);
+    }
     @Nullable InetAddress number =
         NetUtil.createInetAddressFromIpAddressString(address.getHostString());
     if (number != null) {
       return loop.newSucceededFuture(new InetSocketAddress(number, address.getPort()));
     }
-    Promise<InetSocketAddress> found = loop.newPromise();
+    Promise<SocketAddress> found = loop.newPromise();
     try {
       threads.execute(() -> resolve(address, found));
     } catch (RejectedExecutionException e) {
@@ -67,7 +71,7 @@ final class AddressLookup implements AutoCloseable {
     return found;
   }
 
-  private void resolve(InetSocketAddress address, Promise<InetSocketAddress> found) {
+  private void resolve(InetSocketAddress address, Promise<SocketAddress> found) {
     try {
       InetAddress host = resolver.resolve(address.getHostString());
       found.trySuccess(new InetSocketAddress(host, address.getPort()));

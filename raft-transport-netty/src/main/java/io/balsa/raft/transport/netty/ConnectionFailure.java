@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.netty.channel.ConnectTimeoutException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.channels.ClosedChannelException;
@@ -42,6 +43,9 @@ record ConnectionFailure(String text, String hint, Duration patience) {
 
   /** Returns whether the failure, unlike a timeout, proves that no process listens at the address. */
   static boolean isConnectionRefused(Throwable cause) {
+    if (cause instanceof FileNotFoundException) { // a Unix socket
+      return true;
+    }
     return cause instanceof ConnectException
         && !(cause instanceof ConnectTimeoutException)
         && String.valueOf(cause.getMessage())
@@ -58,6 +62,9 @@ record ConnectionFailure(String text, String hint, Duration patience) {
   static String describe(Throwable cause) {
     if (cause instanceof ClosedChannelException) { // A failed TLS handshake has its own event.
       return "closed by the peer";
+    }
+    if (cause instanceof FileNotFoundException) {
+      return "the socket file doesn't exist";
     }
     String text = TlsFailures.describe(cause);
     return isOfNetwork(cause)

@@ -5,33 +5,30 @@ import io.balsa.raft.transport.netty.tls.CertificateNames;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
-import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
-import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The security settings of a transport. Without TLS contexts, no connection is encrypted. Thread-safe.
- *
- * @param usesTls whether a peer's endpoint asks for TLS, if it has a scheme. Takes precedence over {@code mode}
  */
 record ConnectionSecurity(
     Optional<TlsContexts> tls,
     TlsMode mode,
-    Map<NodeId, Boolean> usesTls,
     Optional<PeerIdentity> identity,
     Optional<ClientAddressVerifier> clientAddresses) {
 
-  Encryption inbound() {
-    return Encryption.ofInbound(tls, mode != TlsMode.REQUIRE);
+  Encryption inbound(Address listener) {
+    return Encryption.ofInbound(tls, !listener.usesTls().orElse(mode == TlsMode.REQUIRE));
   }
 
-  /** @param host the address as configured */
-  Encryption outbound(NodeId peer, InetSocketAddress host, boolean peerClaimsTls) {
-    boolean isEncrypted = peerClaimsTls || usesTls.getOrDefault(peer, mode != TlsMode.ACCEPT);
-    return Encryption.ofOutbound(tls.filter(contexts -> isEncrypted), host);
+  Encryption outbound(Address peer) {
+    return Encryption.ofOutbound(tls.filter(contexts -> encrypts(peer)), peer.serverName());
+  }
+
+  boolean encrypts(Address peer) {
+    return peer.usesTls().orElse(mode != TlsMode.ACCEPT);
   }
 
   /** Returns the certificate that the other host has presented, if any. */

@@ -2,15 +2,18 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.NodeId;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * The form of an address in a membership: {@code host:port}, with an IPv6 address in brackets. The optional prefix
- * {@code https://} or {@code http://} tells whether connections to the address use TLS.
+ * Parses and formats endpoints; see {@link NettyTransport#setEndpoint}.
  */
 final class Endpoint {
   private static final int PORT_MAX = 65_535;
@@ -19,11 +22,12 @@ final class Endpoint {
 
   private Endpoint() {}
 
-  /** Returns the unresolved address. Throws an {@link IllegalArgumentException} if the endpoint is malformed. */
+  /** Returns the unresolved address of an endpoint with a single TCP address. Throws an {@link IllegalArgumentException} if the endpoint is malformed. */
   static InetSocketAddress parse(String endpoint) {
     Matcher parts = FORM.matcher(endpoint);
-    int port = parts.matches() ? Integer.parseInt(parts.group(2)) : 0;
-    if (port < 1 || port > PORT_MAX) {
+    int port = parts.matches() ? Integer.parseInt(parts.group(2)) : -1;
+    int portMin = endpoint.contains("://") ? 0 : 1; // A URL may be one to listen on.
+    if (port < portMin || port > PORT_MAX) {
       throw new IllegalArgumentException(
           "the endpoint must have the form host:port, but is \"" + endpoint + '"');
     }
@@ -32,17 +36,30 @@ final class Endpoint {
         host.startsWith("[") ? host.substring(1, host.length() - 1) : host, port);
   }
 
+  /** Returns the addresses, unresolved. Throws an {@link IllegalArgumentException} if one is malformed. */
+  static List<Address> addresses(String endpoint) {
+    return Stream.of(endpoint.split(",", -1)).map(Endpoint::address).toList();
+  }
+
+  static Address address(String text) {
+    if (text.matches("unixs?:/.+")) {
+      String path = URI.create(text).getSchemeSpecificPart().replaceFirst("^//", "");
+      return new Address(UnixDomainSocketAddress.of(path), Optional.of(text.startsWith("unixs")));
+    }
+    return new Address(parse(text), usesTls(text));
+  }
+
   /** Returns empty if the endpoint is malformed. */
-  static Optional<InetSocketAddress> find(String endpoint) {
+  static Optional<List<Address>> find(String endpoint) {
     try {
-      return Optional.of(parse(endpoint));
+      return Optional.of(addresses(endpoint));
     } catch (IllegalArgumentException malformed) {
       return Optional.empty();
     }
   }
 
   /** Returns whether the endpoint asks for TLS; empty if it has no scheme. */
-  static Optional<Boolean> usesTls(String endpoint) {
+  private static Optional<Boolean> usesTls(String endpoint) {
     return endpoint.contains("://") ? Optional.of(endpoint.startsWith("https")) : Optional.empty();
   }
 
@@ -67,10 +84,5 @@ final class Endpoint {
   static String format(InetSocketAddress address) {
     String host = address.getHostString();
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
-  }
-
-  /** Returns whether the addresses have the same host name and port, resolved or not. */
-  static boolean areEqual(InetSocketAddress one, InetSocketAddress other) {
-    return one.getPort() == other.getPort() && one.getHostString().equals(other.getHostString());
   }
 }

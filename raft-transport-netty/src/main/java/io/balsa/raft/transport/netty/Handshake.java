@@ -62,9 +62,15 @@ record Handshake(NodeId self, long clusterId) {
         .setSender(self.value())
         .setReceiver(receiver.value())
         .setPurpose(purpose.code())
-        .setEndpoint(
-            endpoint.getBytes(StandardCharsets.UTF_8).length <= ENDPOINT_BYTES_MAX ? endpoint : "")
+        .setEndpoint(shortened(endpoint))
         .build();
+  }
+
+  /** Returns the first addresses of an endpoint, as many as fit into a hello. */
+  private static String shortened(String endpoint) {
+    return endpoint.getBytes(StandardCharsets.UTF_8).length <= ENDPOINT_BYTES_MAX
+        ? endpoint
+        : shortened(endpoint.substring(0, Math.max(0, endpoint.lastIndexOf(','))));
   }
 
   /** Returns the response that accepts a connection, with the {@code endpoints} of members. */

@@ -15,6 +15,7 @@ import io.balsa.raft.transport.netty.wire.proto.Hello;
 import io.balsa.raft.transport.netty.wire.proto.HelloAnswer;
 import io.balsa.raft.transport.netty.wire.proto.QuestionAnswer;
 import io.balsa.raft.transport.netty.wire.proto.WireRequest;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -74,6 +75,9 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.HANDSHAKE;
+    context
+        .pipeline()
+        .addBefore(context.pipeline().context(frames).name(), null, new HttpDetector());
     Duration timeout = settings.config().handshakeTimeout();
     closeAfter(context, timeout, "it sent no handshake within " + timeout.toMillis() + " ms");
   }
@@ -92,23 +96,23 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message)
       throws WireFormatException {
-    Frame frame = (Frame) message;
+
     switch (state) {
-      case HANDSHAKE -> verifyAddress(context, frame);
+      case HANDSHAKE -> verifyAddress(context, message);
       case VERIFYING, ANSWERING ->
           throw new WireFormatException("a host sent a second frame before the first was answered");
-      case ADMITTED -> onFrame(frame, Objects.requireNonNull(admission));
+      case ADMITTED -> onFrame((Frame) message, Objects.requireNonNull(admission));
       case DONE -> log.trace("ignored a frame from {}", context.channel().remoteAddress());
     }
   }
 
-  /** Verifies the address of the other host if the settings require it, then processes its first frame. */
-  private void verifyAddress(ChannelHandlerContext context, Frame first)
+  /** Verifies the address of the other host if the settings require it, then processes its first frame or HTTP request. */
+  private void verifyAddress(ChannelHandlerContext context, Object first)
       throws WireFormatException {
     Optional<ClientAddressVerifier> verifier = settings.security().clientAddresses();
     Optional<X509Certificate> certificate = ConnectionSecurity.certificateOf(context.channel());
     if (verifier.isEmpty() || certificate.isEmpty()) {
-      onFirstFrame(context, first);
+      onFirstMessage(context, first);
       return;
     }
     state = State.VERIFYING;
@@ -123,7 +127,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void onAddressVerified(
-      ChannelHandlerContext context, Frame first, @Nullable Throwable failure) {
+      ChannelHandlerContext context, Object first, @Nullable Throwable failure) {
     if (state != State.VERIFYING) {
       return;
     }
@@ -132,14 +136,17 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     try {
-      onFirstFrame(context, first);
+      onFirstMessage(context, first);
     } catch (WireFormatException e) {
       reject(context, String.valueOf(e.getMessage()), Duration.ZERO);
     }
   }
 
-  private void onFirstFrame(ChannelHandlerContext context, Frame frame) throws WireFormatException {
-    if (frame.type() == FrameType.QUESTION) {
+  private void onFirstMessage(ChannelHandlerContext context, Object first)
+      throws WireFormatException {
+    if (!(first instanceof Frame frame)) {
+      onHttp(context, (HttpDetector.Request) first);
+    } else if (frame.type() == FrameType.QUESTION) {
       onQuestion(context, Handshake.readQuestion(frame));
     } else {
       onHello(context, Handshake.readHello(frame));
@@ -208,13 +215,42 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         FrameLayout.frame(context.alloc(), FrameType.HELLO_ANSWER, answer));
   }
 
-  private void onQuestion(ChannelHandlerContext context, Bytes question) {
+  private boolean startAnswering(ChannelHandlerContext context) {
     if (!acceptor.queryStarted()) {
       reject(context, "too many queries at the same time", Duration.ZERO);
-      return;
+      return false;
     }
     enter(State.ANSWERING);
     closeAfter(context, UnknownPeerHandler.ANSWER_TIMEOUT, "no answer to a query in time");
+    return true;
+  }
+
+  private void onHttp(ChannelHandlerContext context, HttpDetector.Request request) {
+    if (!startAnswering(context)) {
+      return;
+    }
+    var unused =
+        settings
+            .config()
+            .http()
+            .respond(request.method(), request.target())
+            .whenCompleteAsync(
+                (response, failure) -> {
+                  if (failure != null) {
+                    reject(context, String.valueOf(failure.getMessage()), Duration.ZERO);
+                  } else {
+                    context
+                        .writeAndFlush(Unpooled.wrappedBuffer(response.toByteArray()))
+                        .addListener(ChannelFutureListener.CLOSE);
+                  }
+                },
+                context.executor());
+  }
+
+  private void onQuestion(ChannelHandlerContext context, Bytes question) {
+    if (!startAnswering(context)) {
+      return;
+    }
     var unused =
         settings
             .unknownPeers()

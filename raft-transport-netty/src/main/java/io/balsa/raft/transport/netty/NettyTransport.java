@@ -12,7 +12,9 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -29,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A transport over TCP, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens up to three connections
+ * A transport over TCP or Unix sockets, encrypted if {@link NettyTransportBuilder#tls} is set. Each host opens up to three connections
  * to every peer: for messages, for snapshots, and for the application's {@linkplain #request requests}.
  *
  * <p>Thread-safe. A single I/O thread serves all connections and delivers messages to the host, unless
@@ -60,7 +63,7 @@ public final class NettyTransport implements Transport {
   private final Object lock = new Object();
 
   private volatile State state = State.NEW;
-  private volatile @Nullable Channel listener;
+  private final List<Channel> listeners = new CopyOnWriteArrayList<>();
 
   NettyTransport(
       NettyTransportConfig config,
@@ -102,41 +105,46 @@ public final class NettyTransport implements Transport {
         throw new IllegalStateException("the transport was already started, or closed");
       }
       settings.deliveries().open(inbound);
-      listen();
+      settings.config().listeners().forEach(this::listen);
       state = State.STARTED;
       peers.values().forEach(Peer::open);
     }
   }
 
-  private void listen() {
-    InetSocketAddress bind = settings.config().bind();
+  private void listen(Address address) {
+    if (address.socket() instanceof UnixDomainSocketAddress file) {
+      try {
+        SocketFiles.free(file.getPath());
+      } catch (IOException e) {
+        throw closeAfterBindFailure(address, e);
+      }
+    }
     ChannelFuture bound =
         settings
             .sockets()
-            .listening(loops, settings.config().reusePort())
-            .childHandler(acceptor.childHandler())
-            .bind(bind)
+            .listening(loops, address.socket(), settings.config().reusePort())
+            .childHandler(acceptor.childHandler(address))
+            .bind()
             .awaitUninterruptibly();
     if (!bound.isSuccess()) {
-      close();
-      throw new InvalidConfigException(
-          "can't listen on "
-              + bind.getHostString()
-              + ":"
-              + bind.getPort()
-              + ": "
-              + bound.cause().getMessage());
+      throw closeAfterBindFailure(address, bound.cause());
     }
-    listener = bound.channel();
+    listeners.add(bound.channel());
     log.info("{}: listening on {}", settings.config().self(), bound.channel().localAddress());
   }
 
-  /** Returns the listening address, with the actual port if the system chose one. Empty before the start. */
+  private InvalidConfigException closeAfterBindFailure(Address address, Throwable cause) {
+    close();
+    return new InvalidConfigException("can't listen on " + address + ": " + cause.getMessage());
+  }
+
+  /** Returns the first listening TCP address, with the actual port if the system chose one. Empty before the start. */
   public Optional<InetSocketAddress> localAddress() {
-    Channel listening = listener;
-    return listening == null
-        ? Optional.empty()
-        : Optional.ofNullable((InetSocketAddress) listening.localAddress());
+    return listeners.stream()
+        .map(Channel::localAddress)
+        .filter(InetSocketAddress.class::isInstance)
+        .map(InetSocketAddress.class::cast)
+        .findFirst();
   }
 
   /**
@@ -144,21 +152,26 @@ public final class NettyTransport implements Transport {
    * previous address is used until it is lost, so a peer stays reachable if its address changes before it moves.
    */
   public void setPeer(NodeId id, InetSocketAddress address) {
+    var unresolved = InetSocketAddress.createUnresolved(address.getHostString(), address.getPort());
+    setPeer(id, Endpoint.format(address), List.of(Address.of(unresolved)));
+  }
+
+  private void setPeer(NodeId id, String endpoint, List<Address> addresses) {
     if (id.equals(settings.config().self())) {
       throw new InvalidConfigException(id + " can't be a peer of itself");
     }
     synchronized (lock) {
       @Nullable Peer before = peers.get(id);
-      if (state == State.CLOSED
-          || (before != null && Endpoint.areEqual(before.address(), address))) {
+      if (state == State.CLOSED || (before != null && before.endpoint().equals(endpoint))) {
         return;
       }
       if (before != null) {
-        before.moveTo(address);
-        settings.endpoints().replace(id, Endpoint.format(address));
+        before.moveTo(endpoint, addresses);
+        settings.endpoints().replace(id, endpoint);
         return;
       }
-      Peer peer = new Peer(new Peer.Target(id, address, new PeerCounters()), settings, loops);
+      var rotation = new AddressRotation(endpoint, addresses, settings.security());
+      Peer peer = new Peer(new Peer.Target(id, rotation, new PeerCounters()), settings, loops);
       peers.put(id, peer);
       if (state == State.STARTED) {
         peer.open();
@@ -166,10 +179,10 @@ public final class NettyTransport implements Transport {
     }
   }
 
-  /** Throws an {@link IllegalArgumentException} unless the endpoint has the form {@code host:port}. */
+  /** Throws an {@link IllegalArgumentException} unless the endpoint has a form that {@link #setEndpoint} accepts. */
   @Override
   public void checkEndpoint(String endpoint) {
-    var unused = Endpoint.parse(endpoint);
+    var unused = Endpoint.addresses(endpoint);
   }
 
   /**
@@ -177,8 +190,10 @@ public final class NettyTransport implements Transport {
    * memberships, because these may be newer than the addresses in the transport's settings. The transport also tells
    * its peers about them, in case a peer was down when a member was added.
    *
-   * <p>An endpoint may start with {@code https://} or {@code http://}. The scheme then decides whether new connections
-   * to the peer use TLS.
+   * <p>An endpoint is one or more addresses, separated by commas, which are tried in turn. An address is {@code host:port},
+   * with an IPv6 address in brackets, or a URL whose scheme decides whether new connections use TLS:
+   * {@code http(s)://host:port}, or {@code unix(s)://path} for a Unix socket. The certificate of a Unix socket must be
+   * valid for the file's name, without a suffix {@code :port}.
    */
   @Override
   public void setEndpoint(NodeId peer, String endpoint) {
@@ -213,17 +228,16 @@ public final class NettyTransport implements Transport {
   }
 
   private void connect(NodeId peer, String endpoint) {
-    InetSocketAddress address = Endpoint.parse(endpoint);
-    Optional<Boolean> usesTls = Endpoint.usesTls(endpoint);
-    if (usesTls.orElse(false) && settings.security().tls().isEmpty()) {
+    List<Address> addresses = Endpoint.addresses(endpoint);
+    if (addresses.stream().allMatch(address -> address.usesTls().orElse(false))
+        && settings.security().tls().isEmpty()) {
       log.warn(
           "{}: can't open new connections to {} at {}: they need TLS, but this host has no certificate for its peers",
           settings.config().self(),
           peer,
           endpoint);
     }
-    settings.security().usesTls().compute(peer, (id, before) -> usesTls.orElse(null));
-    setPeer(peer, address);
+    setPeer(peer, endpoint, addresses);
   }
 
   /** Returns the peer's latest address. For this host, it is the address on which it listens. */
@@ -231,14 +245,14 @@ public final class NettyTransport implements Transport {
   public Optional<String> endpoint(NodeId id) {
     return id.equals(settings.config().self())
         ? localAddress().map(Endpoint::format)
-        : Optional.ofNullable(peers.get(id)).map(peer -> Endpoint.format(peer.address()));
+        : Optional.ofNullable(peers.get(id)).map(Peer::endpoint);
   }
 
   @Override
   public void retainPeer(NodeId id) {
     @Nullable Peer peer = peers.get(id);
     if (peer != null) {
-      settings.endpoints().putConfigured(id, Endpoint.format(peer.address()));
+      settings.endpoints().putConfigured(id, peer.endpoint());
       peer.retain();
     }
   }
@@ -255,7 +269,6 @@ public final class NettyTransport implements Transport {
   /** Removes a peer, closes its connections and refuses new ones. Unknown ids are ignored. */
   public void removePeer(NodeId id) {
     settings.endpoints().remove(id);
-    settings.security().usesTls().remove(id);
     synchronized (lock) {
       @Nullable Peer peer = peers.remove(id);
       if (peer != null) {
@@ -309,11 +322,12 @@ public final class NettyTransport implements Transport {
    * {@link UnknownPeerHandler#answer}. The future fails with an {@link java.io.IOException} if no answer arrives in
    * time.
    *
+   * @param address one address of an {@linkplain #setEndpoint endpoint}
    * @param tls empty for a connection without encryption
    */
   public static CompletableFuture<Bytes> query(
-      InetSocketAddress host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
-    return PeerQueryConnection.ask(host, question, timeout, tls);
+      String address, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
+    return PeerQueryConnection.ask(Endpoint.address(address), question, timeout, tls);
   }
 
   @Override
@@ -376,10 +390,7 @@ public final class NettyTransport implements Transport {
       settings.deliveries().close();
       settings.addresses().close();
       settings.security().clientAddresses().ifPresent(ClientAddressVerifier::close);
-      Channel listening = listener;
-      if (listening != null) {
-        ConnectionPipeline.close(listening);
-      }
+      listeners.forEach(ConnectionPipeline::close);
       peers.values().forEach(Peer::close);
       acceptor.close();
       return loops.shutdownGracefully(0, CLOSE_SECONDS_MAX, TimeUnit.SECONDS);

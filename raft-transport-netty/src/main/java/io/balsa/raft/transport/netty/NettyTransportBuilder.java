@@ -7,16 +7,17 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link NettyTransport}. Every setting except the listening address has a default. Not thread-safe. */
 public final class NettyTransportBuilder {
   private final NodeId self;
   private final Map<NodeId, InetSocketAddress> addresses = new HashMap<>();
-  private @Nullable InetSocketAddress bind;
+  private List<Address> listeners = List.of();
+  private HttpResponder http = HttpResponder.NONE;
   private long clusterId;
   private int frameBytesMax = NettyTransportConfig.FRAME_BYTES_DEFAULT;
   private long outboundBytesMax = NettyTransportConfig.OUTBOUND_BYTES_DEFAULT;
@@ -48,7 +49,24 @@ public final class NettyTransportBuilder {
    * a free port.
    */
   public NettyTransportBuilder bind(InetSocketAddress address) {
-    bind = address;
+    listeners = List.of(Address.of(address));
+    return this;
+  }
+
+  /**
+   * Listens on all addresses of an {@linkplain NettyTransport#setEndpoint endpoint}. A scheme takes precedence over
+   * {@link #tlsMode}: {@code https} and {@code unixs} require TLS, and the others also accept plaintext.
+   *
+   * @throws IllegalArgumentException if the endpoint is malformed
+   */
+  public NettyTransportBuilder bind(String endpoint) {
+    listeners = Endpoint.addresses(endpoint);
+    return this;
+  }
+
+  /** Sets the responder for HTTP requests to the listening addresses. By default, they are refused. */
+  public NettyTransportBuilder httpResponder(HttpResponder responder) {
+    http = responder;
     return this;
   }
 
@@ -177,8 +195,9 @@ public final class NettyTransportBuilder {
   public NettyTransport build() {
     Map<NodeId, InetSocketAddress> peers = new HashMap<>(addresses);
     @Nullable InetSocketAddress own = peers.remove(self);
-    @Nullable InetSocketAddress listenOn = bind == null ? own : bind;
-    if (listenOn == null) {
+    List<Address> listenOn =
+        listeners.isEmpty() && own != null ? List.of(Address.of(own)) : listeners;
+    if (listenOn.isEmpty()) {
       throw new InvalidConfigException(
           "no address to listen on: call bind, or call peer with the address of " + self);
     }
@@ -186,20 +205,21 @@ public final class NettyTransportBuilder {
         new NettyTransportConfig(
             self,
             clusterId,
-            resolved(listenOn),
+            listenOn.stream().map(NettyTransportBuilder::resolved).toList(),
             frameBytesMax,
             outboundBytesMax,
             connectTimeout,
             handshakeTimeout,
             livenessTimeout,
             ioThreads,
-            reusePort);
+            reusePort,
+            http);
     return new NettyTransport(config, peers, sockets, resolver, unknownPeers, security());
   }
 
-  private static InetSocketAddress resolved(InetSocketAddress address) {
-    return address.isUnresolved()
-        ? new InetSocketAddress(address.getHostString(), address.getPort())
+  private static Address resolved(Address address) {
+    return address.socket() instanceof InetSocketAddress tcp && tcp.isUnresolved()
+        ? new Address(new InetSocketAddress(tcp.getHostString(), tcp.getPort()), address.usesTls())
         : address;
   }
 
@@ -209,10 +229,13 @@ public final class NettyTransportBuilder {
       throw new InvalidConfigException(
           "peerIdentity, verifyClientAddresses and tlsMode need certificates: set tls as well");
     }
+    if (tls == null && listeners.stream().anyMatch(address -> address.usesTls().orElse(false))) {
+      throw new InvalidConfigException(
+          "listening on https or unixs needs certificates: set tls as well");
+    }
     return new ConnectionSecurity(
         Optional.ofNullable(tls),
         tlsMode,
-        new ConcurrentHashMap<>(),
         Optional.ofNullable(identity),
         clientAddressesVerified
             ? Optional.of(new ClientAddressVerifier("balsa-verify-" + self))

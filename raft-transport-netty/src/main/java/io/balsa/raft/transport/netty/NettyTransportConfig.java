@@ -2,21 +2,22 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
-import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 
 /** The validated settings of a transport; see {@link NettyTransportBuilder}. */
 record NettyTransportConfig(
     NodeId self,
     long clusterId,
-    InetSocketAddress bind,
+    List<Address> listeners,
     int frameBytesMax,
     long outboundBytesMax,
     Duration connectTimeout,
     Duration handshakeTimeout,
     Duration livenessTimeout,
     int ioThreads,
-    boolean reusePort) {
+    boolean reusePort,
+    HttpResponder http) {
   static final int FRAME_BYTES_DEFAULT = 64 << 20;
   static final long OUTBOUND_BYTES_DEFAULT = 64L << 20;
 

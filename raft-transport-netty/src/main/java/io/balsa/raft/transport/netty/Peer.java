@@ -6,7 +6,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.netty.channel.EventLoopGroup;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -15,42 +14,36 @@ import java.util.concurrent.CompletableFuture;
 /** A peer with its outbound connections. Thread-safe. */
 final class Peer {
   private final PeerCounters counters;
-  private volatile InetSocketAddress address;
+  private final AddressRotation addresses;
   private final PeerConnection messages;
   private final PeerConnection bulk;
   private final PeerConnection requests;
 
-  /** The peer's id, first address and counters. */
-  record Target(NodeId id, InetSocketAddress address, PeerCounters counters) {}
+  /** The peer's id, addresses and counters. */
+  record Target(NodeId id, AddressRotation addresses, PeerCounters counters) {}
 
   Peer(Target target, ConnectionSettings settings, EventLoopGroup loops) {
     counters = target.counters;
-    address = target.address;
+    addresses = target.addresses;
     messages = new PeerConnection(target, ConnectionPurpose.MESSAGES, settings, loops.next());
     bulk = new PeerConnection(target, ConnectionPurpose.BULK, settings, loops.next());
     requests = new PeerConnection(target, ConnectionPurpose.REQUESTS, settings, loops.next());
   }
 
-  InetSocketAddress address() {
-    return address;
+  String endpoint() {
+    return addresses.endpoint();
   }
 
-  /** Uses another address from the next connection attempt on. Open connections stay open. */
-  void moveTo(InetSocketAddress newAddress) {
-    address = newAddress;
-    messages.moveTo(newAddress);
-    bulk.moveTo(newAddress);
-    requests.moveTo(newAddress);
+  /** Uses another endpoint from the next connection attempt on. Open connections stay open. */
+  void moveTo(String endpoint, List<Address> parsed) {
+    addresses.moveTo(endpoint, parsed);
+    messages.onMoved();
+    bulk.onMoved();
+    requests.onMoved();
   }
 
-  /**
-   * Alternates between the peer's endpoint and the one that the peer claims, until a connection succeeds. Either side may
-   * have missed a change of the endpoint. A claim can turn TLS on, but not off.
-   */
   void suggest(String claimed) {
-    messages.suggest(claimed);
-    bulk.suggest(claimed);
-    requests.suggest(claimed);
+    addresses.suggest(claimed);
   }
 
   /** Returns whether the latest connection attempt used this IP address. */

@@ -15,6 +15,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The outbound connection to a peer for one purpose. A lost connection is reopened: for the messages of a member
  * immediately or after a delay, otherwise when there is something to send. {@link #open}, {@link #reopenWhenLost},
- * {@link #send}, {@link #request}, {@link #moveTo}, {@link #retryNow} and {@link #close} are thread-safe;
+ * {@link #send}, {@link #request}, {@link #onMoved}, {@link #retryNow} and {@link #close} are thread-safe;
  * everything else runs on the event loop. No method throws or blocks.
  */
 final class PeerConnection {
@@ -65,21 +66,15 @@ final class PeerConnection {
   private final ConnectionPurpose purpose;
   private final ConnectionSettings settings;
   private final PeerCounters counters;
+  private final AddressRotation addresses;
   private final EventLoop loop;
   private final SendQueue queue;
   private final OutboundRequests requests;
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
   // Used by the event loop only.
-  private InetSocketAddress configured;
-
-  /** The endpoint that the peer claimed last. It outlasts {@link #moveTo}, because a log can contain old endpoints. */
-  private String suggested = "";
-
-  private boolean usesSuggested;
-
-  /** The address of the latest attempt: {@code configured} or {@code suggested}. */
-  private InetSocketAddress address;
+  /** The address of the latest attempt. */
+  private Address address;
 
   private final Backoff backoff = new Backoff();
   private volatile State state = State.IDLE; // read by any thread
@@ -110,8 +105,8 @@ final class PeerConnection {
   PeerConnection(
       Peer.Target target, ConnectionPurpose purpose, ConnectionSettings settings, EventLoop loop) {
     this.peer = target.id();
-    this.configured = target.address();
-    this.address = configured;
+    this.addresses = target.addresses();
+    this.address = addresses.current();
     this.counters = target.counters();
     this.purpose = purpose;
     this.settings = settings;
@@ -182,12 +177,10 @@ final class PeerConnection {
         });
   }
 
-  /** Uses another address from the next attempt on, which starts now unless a connection is open. */
-  void moveTo(InetSocketAddress newAddress) {
+  /** Starts an attempt at the peer's new endpoint, unless a connection is open. */
+  void onMoved() {
     runOnLoop(
         () -> {
-          configured = newAddress;
-          usesSuggested = false;
           backoff.reset();
           if (state == State.BACKING_OFF) {
             onBackoffElapsed();
@@ -200,10 +193,6 @@ final class PeerConnection {
   /** Ends the current connection or attempt as if it were lost. Thread-safe. */
   void disconnect() {
     runOnLoop(() -> Optional.ofNullable(channel).ifPresent(ConnectionPipeline::close));
-  }
-
-  void suggest(String claimed) {
-    runOnLoop(() -> suggested = claimed);
   }
 
   void send(List<GroupMessage> messages) {
@@ -295,12 +284,12 @@ final class PeerConnection {
 
   private void connect() {
     state = State.CONNECTING;
-    address = usesSuggested ? Endpoint.find(suggested).orElse(configured) : configured;
+    address = addresses.current();
     settings
         .addresses()
-        .lookUp(address, loop)
+        .lookUp(address.socket(), loop)
         .addListener(
-            (Future<InetSocketAddress> found) -> {
+            (Future<SocketAddress> found) -> {
               if (state != State.CONNECTING) {
                 return;
               }
@@ -312,23 +301,22 @@ final class PeerConnection {
             });
   }
 
-  private void connectTo(InetSocketAddress target) {
-    host = target.getAddress();
+  private void connectTo(SocketAddress target) {
+    host = target instanceof InetSocketAddress tcp ? tcp.getAddress() : null;
     int timeoutMillis = (int) settings.config().connectTimeout().toMillis();
-    boolean claimsTls = usesSuggested && Endpoint.usesTls(suggested).orElse(false);
     ChannelFuture attempt =
         settings
             .sockets()
-            .connecting(loop)
+            .connecting(loop, target)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMillis)
             .handler(
                 ConnectionPipeline.endingWith(
-                    settings.security().outbound(peer, address, claimsTls),
+                    settings.security().outbound(address),
                     frames -> {
                       frames.limitBodiesTo(Handshake.ANSWER_BYTES_MAX);
                       return new OutboundConnection(this, settings, frames);
                     }))
-            .connect(target);
+            .connect();
     channel = attempt.channel();
     attempt.addListener(
         connected -> {
@@ -424,8 +412,10 @@ final class PeerConnection {
   }
 
   private void backOff(String because) {
+    if (state == State.CONNECTING) {
+      addresses.onFailure(address);
+    }
     state = State.BACKING_OFF;
-    usesSuggested = !usesSuggested && !suggested.isEmpty();
     channel = null;
     dropAll(because);
     cancelRetry();

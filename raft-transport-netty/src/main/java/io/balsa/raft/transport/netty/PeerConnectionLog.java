@@ -1,7 +1,8 @@
 package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.NodeId;
-import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,7 +18,9 @@ final class PeerConnectionLog {
   private final NodeId self;
   private final NodeId peer;
   private final ConnectionPurpose purpose;
-  private final RepeatedProblem problem = new RepeatedProblem();
+
+  /** By address, because the attempts alternate between addresses that can fail for different reasons. */
+  private final Map<Address, RepeatedProblem> problems = new HashMap<>();
 
   /** Why the last connection was lost. Null once the next attempt has shown what that means. */
   private @Nullable String lostBecause;
@@ -28,9 +31,12 @@ final class PeerConnectionLog {
     this.purpose = purpose;
   }
 
-  void connected(InetSocketAddress address) {
-    problem.onSuccess();
-    String at = Endpoint.format(address);
+  private RepeatedProblem problem(Address at) {
+    return problems.computeIfAbsent(at, any -> new RepeatedProblem());
+  }
+
+  void connected(Address at) {
+    problems.clear();
     if (purpose != ConnectionPurpose.MESSAGES) {
       log.debug("{}: opened the {} connection to peer {} at {}", self, purpose, peer, at);
     } else if (lostBecause == null) {
@@ -58,26 +64,21 @@ final class PeerConnectionLog {
   }
 
   /** Logs that the peer's process has ended. */
-  void stopped(InetSocketAddress address, ConnectionFailure failure) {
-    problem.onFailure(failure.text(), failure.patience(), System.nanoTime());
+  void stopped(Address at, ConnectionFailure failure) {
+    problem(at).onFailure(failure.text(), failure.patience(), System.nanoTime());
     lostBecause = null;
-    log.info(
-        "{}: peer {} at {} has stopped; waiting until it returns",
-        self,
-        peer,
-        Endpoint.format(address));
+    log.info("{}: peer {} at {} has stopped; waiting until it returns", self, peer, at);
   }
 
   /** @param isMember whether the peer should be reachable */
-  void failed(InetSocketAddress address, ConnectionFailure failure, boolean isMember) {
-    Level level = problem.onFailure(failure.text(), failure.patience(), System.nanoTime());
-    String at = Endpoint.format(address);
+  void failed(Address at, ConnectionFailure failure, boolean isMember) {
+    Level level = problem(at).onFailure(failure.text(), failure.patience(), System.nanoTime());
     if (purpose == ConnectionPurpose.REQUESTS) { // The caller receives the reason.
       log.debug("{}: can't send requests to peer {} at {}: {}", self, peer, at, failure.text());
     } else if (lostBecause != null && !isMember) {
       ended();
     } else if (level == Level.WARN && isMember) {
-      long seconds = problem.seconds();
+      long seconds = problem(at).seconds();
       log.warn(
           "{}: peer {} at {} {}: {}. {}",
           self,
@@ -94,7 +95,7 @@ final class PeerConnectionLog {
           at,
           lostBecause,
           failure.text());
-    } else if (level == Level.INFO || (level == Level.WARN && problem.seconds() == 0)) {
+    } else if (level == Level.INFO || (level == Level.WARN && problem(at).seconds() == 0)) {
       log.info("{}: can't connect to peer {} at {}: {}", self, peer, at, failure.text());
     }
     lostBecause = null;

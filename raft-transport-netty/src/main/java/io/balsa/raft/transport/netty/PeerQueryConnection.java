@@ -20,7 +20,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +40,7 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
 
   /** See {@link NettyTransport#query}. */
   static CompletableFuture<Bytes> ask(
-      InetSocketAddress host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
+      Address host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     CompletableFuture<Bytes> answer = new CompletableFuture<>();
     SocketTypes sockets = SocketTypes.best();
     EventLoopGroup loops = sockets.eventLoops(1, new DefaultThreadFactory("balsa-question", true));
@@ -54,22 +54,22 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
             timeout.toNanos(),
             TimeUnit.NANOSECONDS);
     addresses
-        .lookUp(host, loop)
+        .lookUp(host.socket(), loop)
         .addListener(
-            (Future<InetSocketAddress> found) -> {
+            (Future<SocketAddress> found) -> {
               if (!found.isSuccess()) {
                 answer.completeExceptionally(found.cause());
                 return;
               }
               ChannelFuture attempt =
                   sockets
-                      .connecting(loop)
+                      .connecting(loop, found.getNow())
                       .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout.toMillis())
                       .handler(
                           ConnectionPipeline.endingWith(
-                              Encryption.ofOutbound(tls, host),
+                              Encryption.ofOutbound(tls, host.serverName()),
                               frames -> new PeerQueryConnection(question, answer, frames)))
-                      .connect(found.getNow());
+                      .connect();
               attempt.addListener(
                   connected -> {
                     if (!connected.isSuccess()) {

@@ -46,8 +46,4 @@ final class RepeatedProblem {
   long seconds() {
     return Duration.ofNanos(lastNanos - firstNanos).toSeconds();
   }
-
-  void onSuccess() {
-    isOngoing = false;
-  }
 }

@@ -4,20 +4,30 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollEventLoopGroup;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import java.net.SocketAddress;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.util.concurrent.ThreadFactory;
 
 /**
@@ -55,15 +65,32 @@ enum SocketTypes {
     };
   }
 
-  /** Configures outbound connections. Addresses must be resolved. */
-  Bootstrap connecting(EventLoop loop) {
+  static boolean isUnix(Channel connection) {
+    return connection instanceof EpollDomainSocketChannel
+        || connection instanceof NioDomainSocketChannel;
+  }
+
+  private SocketAddress forNetty(SocketAddress address) {
+    return this == EPOLL && address instanceof UnixDomainSocketAddress file
+        ? new DomainSocketAddress(file.getPath().toString())
+        : address;
+  }
+
+  /** Configures an outbound connection. The address must be resolved. */
+  Bootstrap connecting(EventLoop loop, SocketAddress address) {
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
             .disableResolver()
+            .remoteAddress(forNetty(address))
             .option(ChannelOption.ALLOCATOR, ALLOCATOR)
-            .option(ChannelOption.TCP_NODELAY, true)
             .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK);
+    if (address instanceof UnixDomainSocketAddress) {
+      ChannelFactory<Channel> channels =
+          this == EPOLL ? EpollDomainSocketChannel::new : NioDomainSocketChannel::new;
+      return bootstrap.channelFactory(channels);
+    }
+    bootstrap.option(ChannelOption.TCP_NODELAY, true);
     return switch (this) {
       case EPOLL -> bootstrap.channel(EpollSocketChannel.class);
       case NIO -> bootstrap.channel(NioSocketChannel.class);
@@ -71,14 +98,19 @@ enum SocketTypes {
   }
 
   /** Configures the listening socket and its inbound connections. */
-  ServerBootstrap listening(EventLoopGroup loops, boolean reusePort) {
+  ServerBootstrap listening(EventLoopGroup loops, SocketAddress address, boolean reusePort) {
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loops)
-            .option(ChannelOption.SO_REUSEADDR, true)
+            .localAddress(forNetty(address))
             .option(ChannelOption.SO_BACKLOG, ACCEPT_BACKLOG)
-            .childOption(ChannelOption.ALLOCATOR, ALLOCATOR)
-            .childOption(ChannelOption.TCP_NODELAY, true);
+            .childOption(ChannelOption.ALLOCATOR, ALLOCATOR);
+    if (address instanceof UnixDomainSocketAddress) {
+      ChannelFactory<ServerChannel> channels =
+          this == EPOLL ? EpollServerDomainSocketChannel::new : NioServerDomainSocketChannel::new;
+      return bootstrap.channelFactory(channels);
+    }
+    bootstrap.option(ChannelOption.SO_REUSEADDR, true).childOption(ChannelOption.TCP_NODELAY, true);
     if (reusePort) {
       ChannelOption<Boolean> option =
           switch (this) {

@@ -14,7 +14,6 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +27,7 @@ import org.junit.jupiter.api.Test;
 /** The time that a host has for the answer to a query. The channels have simulated clocks. */
 final class QueryTimeoutTest {
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(3);
+  private static final Address LISTENER = Endpoint.address("127.0.0.1:1");
 
   private final List<CompletableFuture<Bytes>> answers = new ArrayList<>();
   private final List<EmbeddedChannel> channels = new ArrayList<>();
@@ -36,14 +36,15 @@ final class QueryTimeoutTest {
           new NettyTransportConfig(
               NodeId.of("a"),
               0,
-              new InetSocketAddress("127.0.0.1", 0),
+              List.of(LISTENER),
               NettyTransportConfig.FRAME_BYTES_DEFAULT,
               NettyTransportConfig.OUTBOUND_BYTES_DEFAULT,
               HANDSHAKE_TIMEOUT,
               HANDSHAKE_TIMEOUT,
               HANDSHAKE_TIMEOUT,
               1,
-              false),
+              false,
+              HttpResponder.NONE),
           SocketTypes.NIO,
           InetAddress::getByName,
           new UnknownPeerHandler() {
@@ -55,7 +56,7 @@ final class QueryTimeoutTest {
             }
           },
           new ConnectionSecurity(
-              Optional.empty(), TlsMode.REQUIRE, Map.of(), Optional.empty(), Optional.empty()));
+              Optional.empty(), TlsMode.REQUIRE, Optional.empty(), Optional.empty()));
   private final Acceptor acceptor = new Acceptor(settings, Map.of(), (peer, address) -> {});
 
   @AfterEach
@@ -116,7 +117,7 @@ final class QueryTimeoutTest {
   private EmbeddedChannel connect() {
     EmbeddedChannel channel = new EmbeddedChannel();
     channel.freezeTime();
-    channel.pipeline().addLast(acceptor.childHandler());
+    channel.pipeline().addLast(acceptor.childHandler(LISTENER));
     channel.pipeline().fireChannelActive();
     channels.add(channel);
     return channel;

@@ -29,13 +29,6 @@ class RepeatedProblemTest {
   }
 
   @Test
-  void solvedProblemStartsAgain() {
-    failAt(0);
-    problem.onSuccess();
-    assertThat(failAt(30)).isEqualTo(Level.INFO);
-  }
-
-  @Test
   void attemptsThatAreFarApartAreDifferentProblems() {
     failAt(0);
     assertThat(failAt(100)).isEqualTo(Level.INFO);

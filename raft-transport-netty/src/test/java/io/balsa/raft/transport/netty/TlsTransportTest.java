@@ -200,7 +200,7 @@ final class TlsTransportTest {
   private static Bytes query(InetSocketAddress address, Optional<TlsContexts> tls)
       throws Exception {
     Duration timeout = Duration.ofSeconds(DEADLINE_SECONDS);
-    return NettyTransport.query(address, Bytes.utf8("q"), timeout, tls).get();
+    return NettyTransport.query(Endpoint.format(address), Bytes.utf8("q"), timeout, tls).get();
   }
 
   @Test

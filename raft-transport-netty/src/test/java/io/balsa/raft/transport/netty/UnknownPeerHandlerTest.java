@@ -81,7 +81,10 @@ final class UnknownPeerHandlerTest {
     assertThatThrownBy(
             () ->
                 NettyTransport.query(
-                        addressOf(host), Bytes.EMPTY, Duration.ofMillis(50), Optional.empty())
+                        Endpoint.format(addressOf(host)),
+                        Bytes.EMPTY,
+                        Duration.ofMillis(50),
+                        Optional.empty())
                     .get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
         .hasMessageContaining("no answer within");
   }
@@ -137,7 +140,8 @@ final class UnknownPeerHandlerTest {
   }
 
   private static Bytes ask(NettyTransport host, Bytes question) throws Exception {
-    return NettyTransport.query(addressOf(host), question, PATIENCE, Optional.empty())
+    return NettyTransport.query(
+            Endpoint.format(addressOf(host)), question, PATIENCE, Optional.empty())
         .get(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS);
   }
 

@@ -86,7 +86,7 @@ public final class Endpoint {
   }
 
   private boolean isTls(String url) {
-    return url.startsWith("https://")
+    return url.matches("(https|unixs):.*")
         || (!url.startsWith("http://") && (tls.isUsed() || connection.requiresTls()));
   }
 

@@ -13,7 +13,7 @@ record MemberMemory(URI url) {
   private static final int MEBIBYTE = 1 << 20;
 
   static MemberMemory of(Optional<String> metricsUrl, String endpoint) {
-    if (metricsUrl.isEmpty() && endpoint.startsWith("https://")) {
+    if (metricsUrl.isEmpty() && endpoint.matches("(https|unixs?):.*")) {
       throw new CtlException(
           CtlException.INVALID_ARGUMENTS,
           "set --metrics-url to one of the member's --listen-metrics-urls, which need no certificate");

@@ -199,12 +199,12 @@ public record ServerConfig(
   private static void requireCertificate(String prefix, List<URI> urls, TlsFlags tls) {
     if (!tls.isEnabled() && urls.stream().anyMatch(MemberUrls::isTls)) {
       throw new UsageException(
-          "an https URL to listen on needs a certificate: set --%scert-file and --%skey-file, or --%sauto-tls"
+          "an https or unixs URL to listen on needs a certificate: set --%scert-file and --%skey-file, or --%sauto-tls"
               .formatted(prefix, prefix, prefix));
     }
   }
 
-  /** Returns the address of the web console; empty if it is off. */
+  /** Returns the address of the web console; empty if it is off, or if no URL suits a browser. */
   public Optional<String> consoleUrl() {
     List<URI> client = urls.listenHttp().isEmpty() ? urls.advertiseClient() : urls.listenHttp();
     List<URI> addresses =
@@ -213,7 +213,10 @@ public record ServerConfig(
           case METRICS -> urls.listenMetrics();
           case OFF -> List.of();
         };
-    return addresses.stream().findFirst().map(url -> url + "/console/");
+    return addresses.stream()
+        .filter(MemberUrls::hasFixedPort)
+        .findFirst()
+        .map(url -> url + "/console/");
   }
 
   /** Returns warnings about settings that are valid but probably a mistake. */
@@ -236,7 +239,7 @@ public record ServerConfig(
         .map(
             url ->
                 ("connections to the %s URL %s are neither encrypted nor authenticated, because the"
-                        + " certificate flags apply only to https URLs")
+                        + " certificate flags apply only to https and unixs URLs")
                     .formatted(port, url))
         .toList();
   }
@@ -309,9 +312,6 @@ public record ServerConfig(
           "--advertise-client-urls is required when --listen-client-urls is a wildcard address");
     }
     List<URI> listenPeer = MemberUrls.parse("listen-peer-urls", flags.get("listen-peer-urls"));
-    if (listenPeer.size() > 1) {
-      throw new UsageException("--listen-peer-urls: only one URL is supported");
-    }
     return new Urls(
         listenClient,
         optionalUrls(flags, "listen-client-http-urls"),
@@ -336,7 +336,6 @@ public record ServerConfig(
     if (hasStarted) {
       return cluster;
     }
-    rejectDifferentSchemes(urls);
     List<URI> own = cluster.peerUrlsOf(name);
     if (own.isEmpty()) {
       throw new UsageException(
@@ -352,17 +351,6 @@ public record ServerConfig(
               + urls.advertisePeer());
     }
     return cluster;
-  }
-
-  /** Other members use TLS if this member advertises an https URL, so the member must expect the same. */
-  private static void rejectDifferentSchemes(Urls urls) {
-    URI listen = urls.listenPeer().get(0);
-    URI advertised = urls.advertisePeer().get(0);
-    if (MemberUrls.isTls(listen) != MemberUrls.isTls(advertised)) {
-      throw new UsageException(
-          "--listen-peer-urls is %s, but --initial-advertise-peer-urls is %s: use https in both, or http in both"
-              .formatted(listen, advertised));
-    }
   }
 
   private static boolean joinsExisting(Flags flags) {

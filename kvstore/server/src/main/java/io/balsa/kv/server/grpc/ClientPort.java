@@ -94,13 +94,16 @@ public final class ClientPort implements AutoCloseable {
     OpenCalls calls = new OpenCalls(limits);
     calls.startChecks(workers.next());
     NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(sockets.get(0).address())
+        NettyServerBuilder.forAddress(sockets.get(0).localAddress())
             .channelFactory(channels(sockets, limits))
             .bossEventLoopGroup(acceptor)
             .workerEventLoopGroup(workers)
             // Handlers run on the event loops: they never block, and passing a call to another
             // thread would take ten times as long as the call itself.
             .directExecutor()
+            // Netty would warn about each connection to a Unix socket. TlsInstaller sets the
+            // option.
+            .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .protocolNegotiator(
@@ -123,7 +126,7 @@ public final class ClientPort implements AutoCloseable {
             .maxRstFramesPerWindow(limits.cancellationsMax(), CANCELLATIONS_SECONDS)
             .keepAliveTime(settings.keepAliveInterval().toNanos(), TimeUnit.NANOSECONDS)
             .keepAliveTimeout(settings.keepAliveTimeout().toNanos(), TimeUnit.NANOSECONDS);
-    sockets.stream().skip(1).forEach(socket -> builder.addListenAddress(socket.address()));
+    sockets.stream().skip(1).forEach(socket -> builder.addListenAddress(socket.localAddress()));
     services.forEach(service -> builder.addService(PacedCall.pace(service, limits.scheduler())));
     try {
       return new ClientPort(acceptor, workers, builder.build().start());

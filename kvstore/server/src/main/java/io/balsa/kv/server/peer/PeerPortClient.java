@@ -46,7 +46,7 @@ public final class PeerPortClient {
         .thenApply(PeerPortClient::parse);
   }
 
-  private static MembersResponse parse(Bytes answer) {
+  static MembersResponse parse(Bytes answer) {
     try {
       return MembersResponse.parseFrom(answer.toByteArray());
     } catch (InvalidProtocolBufferException e) {

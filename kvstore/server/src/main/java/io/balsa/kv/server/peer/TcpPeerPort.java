@@ -14,38 +14,49 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.NettyTransport;
 import io.balsa.raft.transport.netty.NettyTransportBuilder;
 import io.balsa.raft.transport.netty.RequestFailedException;
-import io.balsa.raft.transport.netty.TlsMode;
 import io.balsa.raft.transport.netty.UnknownPeerHandler;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 
-/** The peer port on TCP, with TLS if the flags ask for it. Thread-safe. */
+/** The peer port on TCP and Unix sockets, with TLS if the flags ask for it. Thread-safe. */
 public final class TcpPeerPort implements PeerPort {
   private final ServerConfig config;
-  private final URI listen;
+  private final List<URI> listen;
   private final TlsContexts toPeers;
 
   /** @throws io.balsa.kv.model.StartupException if a certificate file is missing or invalid */
   public TcpPeerPort(ServerConfig config) {
     this.config = config;
-    this.listen = config.urls().listenPeer().get(0);
+    this.listen = config.urls().listenPeer();
     this.toPeers = MemberTls.toPeers(config);
   }
 
   @Override
   public CompletableFuture<Bytes> query(URI peerUrl, Bytes question, Duration timeout) {
     Optional<TlsContexts> tls = MemberUrls.isTls(peerUrl) ? Optional.of(toPeers) : Optional.empty();
-    return NettyTransport.query(MemberUrls.unresolvedAddress(peerUrl), question, timeout, tls);
+    return NettyTransport.query(MemberUrls.endpoint(List.of(peerUrl)), question, timeout, tls);
   }
 
   @Override
   public Runnable reserve() {
-    return ReservedPort.bind(MemberUrls.address(listen), "peers", config.reusePort())::close;
+    List<ReservedPort> sockets = new ArrayList<>();
+    Runnable release = () -> sockets.forEach(ReservedPort::close);
+    try {
+      for (URI url : listen) {
+        sockets.add(ReservedPort.bind(MemberUrls.address(url), "peers", config.reusePort()));
+      }
+    } catch (RuntimeException e) {
+      release.run();
+      throw e;
+    }
+    return release;
   }
 
   @Override
@@ -53,7 +64,8 @@ public final class TcpPeerPort implements PeerPort {
     NettyTransportBuilder transport =
         NettyTransport.builder(self.toNodeId())
             .clusterId(clusterId)
-            .bind(MemberUrls.address(listen))
+            .bind(MemberUrls.endpoint(listen))
+            .httpResponder(new PeerHttp(unknownPeers))
             .reusePort(config.reusePort())
             .outboundBytesMax(config.memory().bytes(Part.SEND_QUEUES))
             .livenessTimeout(config.peerLivenessTimeout())
@@ -63,7 +75,6 @@ public final class TcpPeerPort implements PeerPort {
       // be an https URL before the member is restarted.
       transport
           .tls(config.peerTls().isSelfSigned() ? MemberTls.peerPort(config) : toPeers)
-          .tlsMode(MemberUrls.isTls(listen) ? TlsMode.REQUIRE : TlsMode.ACCEPT)
           .verifyClientAddresses(config.peerTls().verifiesAddresses());
     }
     return new TcpConnections(transport.build(), new PeerPortClient(this));

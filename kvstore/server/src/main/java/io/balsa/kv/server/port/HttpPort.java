@@ -40,7 +40,7 @@ public final class HttpPort implements AutoCloseable {
           .group(eventLoop)
           .channelFactory(() -> socket.toNettyChannel(limits.connections()))
           .childHandler(connections)
-          .bind(socket.address())
+          .bind(socket.localAddress())
           .syncUninterruptibly();
     }
     return new HttpPort(eventLoop);

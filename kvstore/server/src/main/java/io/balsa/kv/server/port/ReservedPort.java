@@ -1,6 +1,7 @@
 package io.balsa.kv.server.port;
 
 import io.balsa.kv.model.StartupException;
+import io.balsa.raft.transport.netty.SocketFiles;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -8,16 +9,22 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Socket;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,35 +35,44 @@ import org.jspecify.annotations.Nullable;
 public final class ReservedPort implements AutoCloseable {
   private static final int BACKLOG = 1024;
 
-  private final InetSocketAddress address;
+  private final SocketAddress address;
   private final Closeable socket;
   private final Supplier<ServerChannel> channel;
   private @Nullable ListenerTls tls;
-  private boolean ownedByNetty;
+
+  /** Whether the socket is closed, or belongs to Netty. */
+  private boolean isReleased;
 
   private ReservedPort(
       InetSocketAddress requested, int port, Closeable socket, Supplier<ServerChannel> channel) {
-    this.address = new InetSocketAddress(requested.getAddress(), port);
+    this(new InetSocketAddress(requested.getAddress(), port), socket, channel);
+  }
+
+  private ReservedPort(SocketAddress address, Closeable socket, Supplier<ServerChannel> channel) {
+    this.address = address;
     this.socket = socket;
     this.channel = channel;
   }
 
-  /** Like {@link #bind(InetSocketAddress, String, boolean)}, but doesn't share the port with other processes. */
-  public static ReservedPort bind(InetSocketAddress address, String purpose) {
+  /** Like {@link #bind(SocketAddress, String, boolean)}, but doesn't share the port with other processes. */
+  public static ReservedPort bind(SocketAddress address, String purpose) {
     return bind(address, purpose, false);
   }
 
   /**
-   * Binds a port, even if old connections to it are still in the state TIME_WAIT (SO_REUSEADDR).
+   * Binds a Unix socket, or a port even if old connections to it are still in the state TIME_WAIT (SO_REUSEADDR).
    *
    * @param reusePort whether other processes may listen on the same port, too (SO_REUSEPORT)
    * @throws StartupException if the port is in use or the address doesn't belong to this host
    */
-  public static ReservedPort bind(InetSocketAddress address, String purpose, boolean reusePort) {
+  public static ReservedPort bind(SocketAddress address, String purpose, boolean reusePort) {
     try {
-      return Epoll.isAvailable()
-          ? bindForEpoll(address, reusePort)
-          : bindForNio(address, reusePort);
+      if (address instanceof InetSocketAddress tcp) {
+        return Epoll.isAvailable() ? bindForEpoll(tcp, reusePort) : bindForNio(tcp, reusePort);
+      }
+      UnixDomainSocketAddress file = (UnixDomainSocketAddress) address;
+      SocketFiles.free(file.getPath());
+      return Epoll.isAvailable() ? bindFileForEpoll(file) : bindFileForNio(file);
     } catch (IOException | RuntimeException e) {
       throw new StartupException(
           "can't listen for " + purpose + " on " + address + ": " + reason(e), e);
@@ -107,8 +123,44 @@ public final class ReservedPort implements AutoCloseable {
     }
   }
 
-  public InetSocketAddress address() {
+  private static ReservedPort bindFileForEpoll(UnixDomainSocketAddress file) throws IOException {
+    Socket socket = Socket.newSocketDomain();
+    try {
+      socket.bind(new DomainSocketAddress(file.getPath().toString()));
+      socket.listen(BACKLOG);
+      return new ReservedPort(
+          file, socket::close, () -> new EpollServerDomainSocketChannel(socket.intValue()));
+    } catch (IOException | RuntimeException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  private static ReservedPort bindFileForNio(UnixDomainSocketAddress file) throws IOException {
+    ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    try {
+      socket.bind(file, BACKLOG);
+      return new ReservedPort(file, socket, () -> new NioServerDomainSocketChannel(socket));
+    } catch (IOException | RuntimeException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  /** Returns the Unix socket, or the TCP address with its actual port. */
+  public SocketAddress localAddress() {
     return address;
+  }
+
+  /** Like {@link #localAddress}, for a socket that is known to use TCP. */
+  public InetSocketAddress address() {
+    return (InetSocketAddress) address;
+  }
+
+  private void deleteFile() throws IOException {
+    if (address instanceof UnixDomainSocketAddress file) {
+      Files.deleteIfExists(file.getPath());
+    }
   }
 
   /** Adds TLS to all connections that the socket accepts. Call this method before the server starts. */
@@ -118,23 +170,25 @@ public final class ReservedPort implements AutoCloseable {
 
   /** Converts the socket to a Netty channel, which then owns it. Call it once. */
   public ServerChannel toNettyChannel(ConnectionLimit connections) {
-    ownedByNetty = true;
+    isReleased = true;
     ServerChannel nettyChannel = channel.get();
     if (tls != null) {
       tls.setOn(nettyChannel);
     }
     nettyChannel.pipeline().addLast(new AlreadyBound(), connections);
+    nettyChannel.closeFuture().addListener(closed -> deleteFile());
     return nettyChannel;
   }
 
   /** Closes the socket, unless Netty owns it. */
   @Override
   public void close() {
-    if (ownedByNetty) {
+    if (isReleased) {
       return;
     }
-    try {
-      socket.close();
+    isReleased = true;
+    try (socket) {
+      deleteFile();
     } catch (IOException e) {
       throw new java.io.UncheckedIOException("can't close the socket on " + address, e);
     }

@@ -1,6 +1,6 @@
 package io.balsa.kv.server.tls;
 
-import io.balsa.kv.api.HostAndPort;
+import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.TlsFlags;
@@ -70,7 +70,7 @@ public final class MemberTls {
 
   private static List<String> hosts(List<URI> listen, List<URI> advertise) {
     return Stream.concat(listen.stream(), advertise.stream())
-        .map(url -> HostAndPort.of(url).host())
+        .map(MemberUrls::host)
         .distinct()
         .toList();
   }

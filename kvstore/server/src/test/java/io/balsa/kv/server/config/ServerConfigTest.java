@@ -158,7 +158,7 @@ final class ServerConfigTest {
         "--max-txn-ops=0 | --max-txn-ops must be from 1 to",
         "--listen-client-urls=https://a:1 | set --cert-file and --key-file, or --auto-tls",
         "--listen-metrics-urls=https://a:1 | set --cert-file and --key-file, or --auto-tls",
-        "--initial-advertise-peer-urls=https://a:1 | use https in both, or http in both",
+        "--listen-client-urls=unixs://a | set --cert-file and --key-file, or --auto-tls",
         "--listen-peer-urls=https://a:1 | set --peer-cert-file and --peer-key-file, or"
             + " --peer-auto-tls",
         "--listen-client-urls=a:1 | http://host:port",
@@ -172,7 +172,7 @@ final class ServerConfigTest {
         "--election-timeout=400 | 5 × heartbeatInterval",
         "--election-timeout=50001 | must be from 1 to 50000",
         "--force-new-cluster=perhaps | --force-new-cluster must be true or false",
-        "--listen-peer-urls=http://a:1,http://b:1 | only one URL",
+        "--listen-peer-urls=http://a:1,unixs://b | set --peer-cert-file",
         "--grpc-keepalive-timeout=5 | must be a duration",
         "--auto-compaction-mode=never | must be periodic or revision, not 'never'",
         "--auto-compaction-retention=1x | must be a duration",

@@ -1,0 +1,105 @@
+package io.balsa.kv.server.peer;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.balsa.kv.http.VersionEndpoint;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.members.MembersRequest;
+import io.balsa.kv.proto.members.MembersResponse;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.transport.netty.HttpResponder;
+import io.balsa.raft.transport.netty.UnknownPeerHandler;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves {@code /version} and {@code /members} on the peer port, and recognizes peers that run etcd. Thread-safe. */
+public final class PeerHttp implements HttpResponder {
+  /** What to do about a peer that runs etcd. */
+  public static final String ETCD_ADVICE =
+      "etcd and Balsa can't be members of one cluster. Either stop etcd on all members and start Balsa in its place,"
+          + " or copy the running etcd to a separate cluster with balsactl migrate (docs/store/moving.md)";
+
+  private static final String JSON = "Content-Type: application/json";
+  private static final String TEXT = "Content-Type: text/plain; charset=utf-8";
+
+  private final UnknownPeerHandler queries;
+
+  PeerHttp(UnknownPeerHandler queries) {
+    this.queries = queries;
+  }
+
+  @Override
+  public CompletableFuture<Bytes> respond(String method, String target) {
+    String path = target.replaceFirst("^https?://[^/]*", "").replaceFirst("[?].*", "");
+    if (path.equals("/raft") || path.startsWith("/raft/")) {
+      // No response, because etcd takes some status codes as news of its own removal.
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("the peer runs etcd, but " + ETCD_ADVICE));
+    }
+    return reply(method, path).thenApply(reply -> reply.encode(!method.equals("HEAD")));
+  }
+
+  private CompletableFuture<Reply> reply(String method, String path) {
+    if (!path.equals("/version") && !path.equals("/members")) {
+      return CompletableFuture.completedFuture(
+          new Reply("404 Not Found", List.of(TEXT), "404 page not found\n"));
+    }
+    if (!method.equals("GET")) {
+      return CompletableFuture.completedFuture(
+          new Reply("405 Method Not Allowed", List.of(TEXT, "Allow: GET"), "Method Not Allowed\n"));
+    }
+    if (path.equals("/version")) {
+      return CompletableFuture.completedFuture(
+          new Reply("200 OK", List.of(JSON), VersionEndpoint.JSON));
+    }
+    return queries
+        .answer(
+            Bytes.wrap(MembersRequest.newBuilder().setLinearizable(false).build().toByteArray()))
+        .thenApply(answer -> members(PeerPortClient.parse(answer)))
+        .exceptionally(
+            failure ->
+                new Reply("503 Service Unavailable", List.of(TEXT), "the member hasn't started\n"));
+  }
+
+  private static Reply members(MembersResponse cluster) {
+    JsonArray members = new JsonArray();
+    cluster.getMembersList().forEach(member -> members.add(json(member)));
+    String id = "X-Etcd-Cluster-Id: " + Long.toHexString(cluster.getClusterId());
+    return new Reply("200 OK", List.of(JSON, id), members + "\n");
+  }
+
+  private static JsonObject json(Member member) {
+    JsonObject json = new JsonObject();
+    json.addProperty("id", new BigInteger(Long.toUnsignedString(member.getID())));
+    json.add("peerURLs", array(member.getPeerURLsList()));
+    if (member.getIsLearner()) {
+      json.addProperty("isLearner", true);
+    }
+    if (!member.getName().isEmpty()) {
+      json.addProperty("name", member.getName());
+    }
+    if (member.getClientURLsCount() > 0) {
+      json.add("clientURLs", array(member.getClientURLsList()));
+    }
+    return json;
+  }
+
+  private static JsonArray array(List<String> urls) {
+    JsonArray array = new JsonArray();
+    urls.forEach(array::add);
+    return array;
+  }
+
+  private record Reply(String status, List<String> headers, String body) {
+    Bytes encode(boolean withBody) {
+      return Bytes.utf8(
+          "HTTP/1.1 %s\r\n%s\r\nContent-Length: %s\r\nConnection: close\r\n\r\n%s"
+              .formatted(
+                  status,
+                  String.join("\r\n", headers),
+                  Bytes.utf8(body).size(),
+                  withBody ? body : ""));
+    }
+  }
+}
