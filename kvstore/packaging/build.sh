@@ -5,6 +5,7 @@
 #   balsa-VERSION-linux-x64-no-runtime.tar.gz   needs an installed Java, version 17 or newer
 #   balsa-VERSION-linux-x64-native.tar.gz       machine code that needs no Java; built with -Ppackages,native
 #   balsa_VERSION_amd64.deb                     for Debian and Ubuntu; built if dpkg-deb is installed
+#   balsa-etcd_VERSION_all.deb                  adds the names etcd, etcdctl and etcdutl to it
 #   balsa-VERSION-linux-x64-image.tar           container image; built if mmdebstrap, umoci and jq are installed
 #   balsa-VERSION-linux-x64-native-image.tar    container image of the native package, with the tag VERSION-native
 #
@@ -79,6 +80,10 @@ copy_distribution() {
       *) cp "$jar" "$home/lib/" ;;
     esac
   done
+  mkdir "$home/etcd-bin"
+  ln -s ../bin/balsa "$home/etcd-bin/etcd"
+  ln -s ../bin/balsactl "$home/etcd-bin/etcdctl"
+  ln -s ../bin/balsactl "$home/etcd-bin/etcdutl"
   cp "$module/../LICENSE" "$home/"
   cp -R "$packaging/monitoring" "$home/"
   chmod -R u=rwX,go=rX "$home"
@@ -105,7 +110,7 @@ build_native() {
   cp "$NATIVE_EXECUTABLE" "$native/lib/balsa-native"
   cp "$home/bin/balsa" "$home/bin/balsactl" "$native/bin/"
   cp -R "$home/lib/native" "$native/lib/"
-  cp -R "$home/LICENSE" "$home/monitoring" "$native/"
+  cp -RP "$home/etcd-bin" "$home/LICENSE" "$home/monitoring" "$native/"
   "$packaging/native/check.sh" "$native" "$home"
   chmod -R u=rwX,go=rX "$native"
   set_times "$native"

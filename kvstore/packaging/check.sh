@@ -41,6 +41,12 @@ for program in balsa balsactl; do
   cmp -s "$work/output" "$work/version" || fail "prints the JVM's messages to standard output"
 done
 
+for call in 'etcd --version' 'etcdctl version' 'etcdutl version'; do
+  program=${call% *}
+  "$package/etcd-bin/$program" "${call#* }" >"$work/output" 2>"$work/errors" || fail "fails"
+  grep -q "^$program [Vv]ersion: 3" "$work/output" || fail "doesn't print a version of etcd"
+done
+
 # The warm-up precedes the first access to the data directory, at which this member fails.
 program=balsa
 "$package/bin/balsa" --data-dir="$work/version" >"$work/output" 2>"$work/errors" || true

@@ -7,6 +7,8 @@ name: balsa
 
 x-member: &member
   image: localhost/balsa:${BALSA_VERSION:-0.1.0-SNAPSHOT}
+  command: [balsa]
+  user: "65532:65532"
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -21,6 +23,8 @@ x-member: &member
 
 x-environment: &environment
   ETCD_INITIAL_CLUSTER: n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
+  ETCD_DATA_DIR: /var/lib/balsa
+  ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
 
 services:

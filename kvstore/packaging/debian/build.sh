@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the Debian package. Arguments: the directory of the distribution, the version, and the output directory.
+# Builds the Debian packages. Arguments: the directory of the distribution, the version, and the output directory.
 set -eu
 
 home=$1
@@ -28,4 +28,14 @@ find "$root" -type d -exec chmod 755 {} +
 find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 # xz would take most of the build time.
 dpkg-deb --root-owner-group -Zzstd -z9 --build "$root" "$output/balsa_${version}_amd64.deb" >/dev/null
+rm -r "$root"
+
+install -d "$root" "$root/DEBIAN" "$root/usr" "$root/usr/bin"
+for name in etcd etcdctl etcdutl; do
+  ln -s "../lib/balsa/etcd-bin/$name" "$root/usr/bin/$name"
+done
+install "$source/etcd/preinst" "$source/etcd/postrm" "$root/DEBIAN/"
+sed "s/@version@/$version/" "$source/etcd/control" >"$root/DEBIAN/control"
+find "$root" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
+dpkg-deb --root-owner-group --build "$root" "$output/balsa-etcd_${version}_all.deb" >/dev/null
 rm -r "$root"

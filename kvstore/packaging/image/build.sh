@@ -33,11 +33,10 @@ umoci init --layout "$layout"
 umoci new --image "$layout:latest"
 umoci raw add-layer --image "$layout:latest" "$work/system.tar"
 umoci raw add-layer --image "$layout:latest" "$work/application.tar"
+# The user, the directory and the command are those of etcd's image (docs/store/replacing-etcd.md).
 umoci config --image "$layout:latest" --architecture amd64 --os linux --created "$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y-%m-%dT%H:%M:%SZ)" \
-  --config.user 65532:65532 --config.workingdir /var/lib/balsa --config.entrypoint balsa \
-  --config.env PATH=/usr/bin:/bin --config.env ETCD_DATA_DIR=/var/lib/balsa \
-  --config.env ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 --config.env ETCD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379 \
-  --config.exposedports 2379/tcp --config.exposedports 2380/tcp --config.volume /var/lib/balsa --config.stopsignal SIGTERM \
+  --config.user 0 --config.workingdir /var/lib/etcd --config.cmd /usr/local/bin/etcd --config.env PATH=/usr/local/bin:/usr/bin:/bin \
+  --config.exposedports 2379/tcp --config.exposedports 2380/tcp --config.stopsignal SIGTERM \
   --config.label org.opencontainers.image.title=Balsa --config.label "org.opencontainers.image.version=$version" \
   --config.label org.opencontainers.image.licenses=Apache-2.0
 umoci gc --layout "$layout"

@@ -7,12 +7,15 @@ mkdir -p "$root/var/lib/dpkg/status.d"
 for package in "$root"/var/cache/apt/archives/*.deb; do
   dpkg-deb --field "$package" >"$root/var/lib/dpkg/status.d/$(dpkg-deb --field "$package" Package)"
 done
-mkdir -p "$root/bin" "$root/etc" "$root/tmp" "$root/usr/bin" "$root/var/lib/balsa"
+mkdir -p "$root/bin" "$root/etc" "$root/tmp" "$root/usr/bin" "$root/usr/local/bin" "$root/var/lib/etcd" "$root/var/lib/balsa"
 for command in $("$root/bin/busybox" --list); do
   [ -e "$root/bin/$command" ] || ln -s busybox "$root/bin/$command"
 done
 ln -s ../lib/balsa/bin/balsa "$root/usr/bin/balsa"
 ln -s ../lib/balsa/bin/balsactl "$root/usr/bin/balsactl"
+for name in etcd etcdctl etcdutl; do
+  ln -s "../../lib/balsa/etcd-bin/$name" "$root/usr/local/bin/$name"
+done
 echo 'root:x:0:0:root:/:/bin/false
 balsa:x:65532:65532:Balsa:/var/lib/balsa:/bin/false' >"$root/etc/passwd"
 echo 'root:x:0:

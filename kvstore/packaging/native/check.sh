@@ -56,6 +56,7 @@ expect compacted compaction 2 --physical
 expect 127.0.0.1 endpoint status
 expect Saved snapshot save "$work/snapshot"
 expect . snapshot restore "$work/snapshot" --data-dir "$work/restored"
+"$package/etcd-bin/etcdutl" hashkv "$work/snapshot" >"$work/output" 2>&1 || fail "etcdutl has failed"
 expect created role add root
 expect created user add root:secret
 expect granted user grant-role root root

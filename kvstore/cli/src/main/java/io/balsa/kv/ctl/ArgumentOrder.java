@@ -3,6 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.client.EnvironmentDefaults;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The arguments of a run in the order that picocli expects. As in etcdctl, options such as --endpoints may precede the command,
@@ -12,6 +13,20 @@ import java.util.List;
  * @param arguments the command, and then its options and parameters
  */
 record ArgumentOrder(String command, List<String> arguments) {
+
+  /** The options of etcdutl that take a separate value. Kubernetes' instructions put them before the command. */
+  private static final Set<String> OF_ETCDUTL =
+      Set.of(
+          "--bump-revision",
+          "--data-dir",
+          "--initial-advertise-peer-urls",
+          "--initial-cluster",
+          "--initial-cluster-token",
+          "--initial-memory-map-size",
+          "--name",
+          "--rev",
+          "--timeout",
+          "--wal-dir");
 
   static ArgumentOrder of(List<String> original) {
     List<String> words = new ArrayList<>();
@@ -30,7 +45,8 @@ record ArgumentOrder(String command, List<String> arguments) {
         wordsMax = CommandIndex.isFamily(word) ? 2 : 1;
       } else {
         options.add(argument);
-        if (EnvironmentDefaults.WITH_VALUE.contains(argument) && next < original.size()) {
+        if ((EnvironmentDefaults.WITH_VALUE.contains(argument) || OF_ETCDUTL.contains(argument))
+            && next < original.size()) {
           options.add(original.get(next++));
         }
       }

@@ -1,8 +1,10 @@
 package io.balsa.kv.ctl;
 
+import com.google.common.collect.Sets;
 import io.balsa.kv.ctl.client.CallFailure;
 import io.balsa.kv.ctl.client.EnvironmentDefaults;
 import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.model.StartupException;
@@ -20,6 +22,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import picocli.CommandLine;
@@ -32,7 +35,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The program {@code balsactl}. */
+/** The program {@code balsactl}, which also serves as {@code etcdctl} and {@code etcdutl}. */
 @Command(
     name = "balsactl",
     description =
@@ -102,32 +105,60 @@ public final class BalsaCtl implements Invocation.Source {
       List<String> args) {
     ArgumentOrder order = ArgumentOrder.of(args);
     try (Invocation invocation = new Invocation(in, environment)) {
-      CommandLine program =
-          commandLine(invocation, CommandIndex.neededFor(order.command())).setOut(out).setErr(err);
+      CommandLine program = commandLine(invocation, order.command()).setOut(out).setErr(err);
       List<String> arguments = CommandNames.complete(program, order.arguments());
       int exitCode = program.execute(arguments.toArray(String[]::new));
       out.flush();
       return exitCode;
     } catch (CtlException e) {
-      err.println("balsactl: " + e.getMessage());
+      err.println(Program.of(environment).error(String.valueOf(e.getMessage())));
       return e.exitCode();
     }
   }
 
-  private static CommandLine commandLine(Invocation invocation, List<String> commands) {
-    CommandLine line = new CommandLine(new BalsaCtl(invocation));
-    commands.forEach(name -> line.addSubcommand(CommandIndex.type(name)));
-    line.getSubcommands().values().forEach(BalsaCtl::adaptHelp);
+  private static CommandLine commandLine(Invocation invocation, String wanted) {
+    Program program = Program.of(invocation.environment());
+    CommandLine line = new CommandLine(new BalsaCtl(invocation)).setCommandName(program.toString());
+    for (String name : CommandIndex.neededFor(program, wanted)) {
+      line.addSubcommand(CommandIndex.type(program, name));
+    }
+    // A command with an alias is listed twice.
+    for (CommandLine command : Set.copyOf(line.getSubcommands().values())) {
+      adaptHelp(command);
+      if (program.isEtcdTool()) {
+        acceptGlobalOptions(command, program);
+      }
+    }
+    if (program == Program.ETCDUTL) {
+      line.getCommandSpec().usageMessage().description("Works on snapshots of Balsa and etcd.");
+    }
     return line.setExpandAtFiles(false)
+        .setOverwrittenOptionsAllowed(program.isEtcdTool())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(Duration.class, BalsaCtl::duration)
         .setDefaultValueProvider(new EnvironmentDefaults(invocation.environment()))
         .setParameterExceptionHandler((exception, args) -> reject(exception))
         .setExecutionExceptionHandler(
             (exception, command, parsed) -> {
-              command.getErr().println("balsactl: " + describe(exception));
+              command.getErr().println(program.error(describe(exception)));
               return exception instanceof CtlException failure ? failure.exitCode() : FAILED;
             });
+  }
+
+  /** etcd's tools accept their global options in every command, even --endpoints in one that connects to no member. */
+  private static void acceptGlobalOptions(CommandLine command, Program program) {
+    CommandSpec spec = command.getCommandSpec();
+    Set<String> names =
+        program == Program.ETCDUTL
+            ? Set.of("-w", "--write-out", "--timeout")
+            : Sets.union(EnvironmentDefaults.WITH_VALUE, EnvironmentDefaults.SWITCHES);
+    for (String name : names) {
+      if (!spec.optionsMap().containsKey(name)) {
+        Class<?> type = EnvironmentDefaults.SWITCHES.contains(name) ? boolean.class : String.class;
+        spec.addOption(OptionSpec.builder(name).type(type).hidden(true).build());
+      }
+    }
+    command.getSubcommands().values().forEach(next -> acceptGlobalOptions(next, program));
   }
 
   private static void adaptHelp(CommandLine command) {
@@ -157,7 +188,7 @@ public final class BalsaCtl implements Invocation.Source {
   private static int reject(ParameterException exception) {
     CommandLine command = exception.getCommandLine();
     PrintWriter err = command.getErr();
-    err.println("balsactl: " + exception.getMessage());
+    err.println(Program.of(command.getCommandSpec()).error(String.valueOf(exception.getMessage())));
     UnmatchedArgumentException.printSuggestions(exception, err);
     err.println("See '" + command.getCommandSpec().qualifiedName() + " --help'");
     return exitCode(exception);

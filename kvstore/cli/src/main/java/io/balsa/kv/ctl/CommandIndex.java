@@ -3,6 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.access.AuthCommand;
 import io.balsa.kv.ctl.access.RoleCommand;
 import io.balsa.kv.ctl.access.UserCommand;
+import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.cluster.AlarmCommand;
 import io.balsa.kv.ctl.cluster.CheckCommand;
 import io.balsa.kv.ctl.cluster.DefragCommand;
@@ -25,6 +26,8 @@ import io.balsa.kv.ctl.keys.WatchCommand;
 import io.balsa.kv.ctl.lease.ElectCommand;
 import io.balsa.kv.ctl.lease.LeaseCommand;
 import io.balsa.kv.ctl.lease.LockCommand;
+import io.balsa.kv.ctl.snapshot.HashKvCommand;
+import io.balsa.kv.ctl.snapshot.SnapshotCommand;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.HelpCommand;
@@ -68,6 +71,9 @@ final class CommandIndex {
           "version",
           "help");
 
+  private static final List<String> OF_ETCDUTL =
+      List.of("snapshot", "hashkv", "defrag", "migrate", "completion", "version", "help");
+
   /** The commands that consist of further commands. */
   private static final Set<String> FAMILIES =
       Set.of(
@@ -93,11 +99,12 @@ final class CommandIndex {
   }
 
   /** Returns the names of the commands that a run needs to know. */
-  static List<String> neededFor(String name) {
-    return NAMES.contains(name) && !DESCRIPTIONS.contains(name) ? List.of(name) : NAMES;
+  static List<String> neededFor(Program program, String name) {
+    List<String> names = program == Program.ETCDUTL ? OF_ETCDUTL : NAMES;
+    return names.contains(name) && !DESCRIPTIONS.contains(name) ? List.of(name) : names;
   }
 
-  static Class<?> type(String name) {
+  static Class<?> type(Program program, String name) {
     return switch (name) {
       case "get" -> GetCommand.class;
       case "put" -> PutCommand.class;
@@ -122,7 +129,9 @@ final class CommandIndex {
       case "auth" -> AuthCommand.class;
       case "check" -> CheckCommand.class;
       case "make-mirror" -> MakeMirrorCommand.class;
-      case "migrate" -> MigrateCommand.class;
+      case "migrate" ->
+          program == Program.ETCDUTL ? StorageFormatCommand.class : MigrateCommand.class;
+      case "hashkv" -> HashKvCommand.class;
       case "downgrade" -> DowngradeCommand.class;
       case "log" -> LogCommand.class;
       case "completion" -> CompletionCommand.class;

@@ -28,6 +28,8 @@ import picocli.CommandLine.Spec;
 
 /** The options that all commands for a running cluster have, and the connection that they describe. Not thread-safe. */
 public final class Client {
+  private static final Duration RECONNECT_PAUSE = Duration.ofMillis(100);
+
   @Option(
       names = {"-w", "--write-out"},
       paramLabel = "FORMAT",
@@ -137,7 +139,15 @@ public final class Client {
     StoreClient opened = cluster.open(urls, settings -> settings.timeout(timeout));
     invocation().atEnd(opened::close);
     try {
+      long start = System.nanoTime();
       Map<String, Status> failures = opened.connect(timeout);
+      // Scripts call etcdctl right after they have started a member.
+      while (!failures.isEmpty()
+          && Program.of(command).isEtcdTool()
+          && System.nanoTime() - start < timeout.toNanos()) {
+        Pause.of(RECONNECT_PAUSE);
+        failures = opened.connect(timeout);
+      }
       if (!failures.isEmpty()) {
         throw CallFailure.notConnected(failures).asRuntimeException();
       }

@@ -33,7 +33,7 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
           "--write-out");
 
   /** The other options of {@link Client}. */
-  private static final Set<String> SWITCHES =
+  public static final Set<String> SWITCHES =
       Set.of(
           "--debug",
           "--hex",
@@ -44,7 +44,7 @@ public final class EnvironmentDefaults implements IDefaultValueProvider {
   private final Map<String, String> environment;
 
   public EnvironmentDefaults(Map<String, String> environment) {
-    this.environment = environment;
+    this.environment = Program.of(environment) == Program.ETCDUTL ? Map.of() : environment;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.balsa.kv.ctl.help;
 
+import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.rpc.ServerVersion;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;
@@ -15,7 +16,9 @@ public final class VersionCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     PrintWriter out = command.commandLine().getOut();
-    out.println("balsactl version: " + ServerVersion.BALSA);
+    Program program = Program.of(command);
+    out.println(
+        program + " version: " + (program.isEtcdTool() ? ServerVersion.ETCD : ServerVersion.BALSA));
     out.println("API version: " + ServerVersion.CLUSTER_MINOR);
     return 0;
   }

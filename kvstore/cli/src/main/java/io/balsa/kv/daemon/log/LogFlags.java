@@ -93,7 +93,8 @@ public final class LogFlags {
   }
 
   private static Format format(Flags flags) {
-    String format = flags.get("log-format");
+    boolean isEtcd = "etcd".equals(System.getenv("BALSA_PROGRAM")); // Set by the launcher.
+    String format = isEtcd ? flags.given("log-format").orElse("json") : flags.get("log-format");
     return switch (format) {
       case "console" -> Format.CONSOLE;
       case "json" -> Format.JSON;

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.zip.CRC32C;
 
 /**
  * A bbolt file that is open for reading. Each page is checked before it is used, and only the pages on the path to the
@@ -87,6 +88,21 @@ public final class BboltFile implements AutoCloseable {
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the CRC-32C of the names, keys and values of all buckets. */
+  public int checksum() throws IOException {
+    CRC32C checksum = new CRC32C();
+    BboltCursor buckets = BboltCursor.ofPage(this, meta.root());
+    while (buckets.next()) {
+      checksum.update(buckets.key());
+      BboltCursor elements = buckets.openBucket();
+      while (elements.next()) {
+        checksum.update(elements.key());
+        checksum.update(elements.value());
+      }
+    }
+    return (int) checksum.getValue();
   }
 
   /** Reads bytes at any offset into the buffer's remaining space. */

@@ -163,6 +163,12 @@ public final class EtcdDatabase {
         .map(version -> new String(version, StandardCharsets.UTF_8));
   }
 
+  /** The version of the storage format; empty before 3.6. */
+  String readStorageVersion() throws IOException {
+    byte[] version = value(EtcdSchema.META, EtcdSchema.STORAGE_VERSION);
+    return version == null ? "" : new String(version, StandardCharsets.UTF_8);
+  }
+
   /** Returns false for the files of {@link EtcdExport}. Only they have a storage version, but no cluster version. */
   public boolean isWrittenByEtcd() throws IOException {
     return value(EtcdSchema.META, EtcdSchema.STORAGE_VERSION) == null

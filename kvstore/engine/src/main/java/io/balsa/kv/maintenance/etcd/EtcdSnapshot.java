@@ -139,6 +139,20 @@ public final class EtcdSnapshot implements SavedState {
                 .toList());
   }
 
+  /**
+   * The properties of the file that {@code etcdutl snapshot status} shows.
+   *
+   * @param bytes the size of the pages in use
+   * @param version the storage version; empty before etcd 3.6
+   */
+  public record Status(int hash, long bytes, String version) {}
+
+  /** Reads the whole file. */
+  public Status status() throws IOException {
+    return reading(
+        () -> new Status(file.checksum(), file.pageBytesInUse(), database.readStorageVersion()));
+  }
+
   @FunctionalInterface
   private interface Read<T> {
     T run() throws IOException;

@@ -1,4 +1,4 @@
-package io.balsa.kv.ctl;
+package io.balsa.kv.ctl.snapshot;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
@@ -13,4 +13,4 @@ import picocli.CommandLine.HelpCommand;
       SnapshotRestoreCommand.class,
       HelpCommand.class
     })
-final class SnapshotCommand {}
+public final class SnapshotCommand {}

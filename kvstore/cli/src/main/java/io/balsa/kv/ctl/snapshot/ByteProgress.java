@@ -1,4 +1,4 @@
-package io.balsa.kv.ctl;
+package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.maintenance.snapshot.SavedState;

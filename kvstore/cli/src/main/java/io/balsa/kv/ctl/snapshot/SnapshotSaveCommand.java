@@ -1,10 +1,13 @@
-package io.balsa.kv.ctl;
+package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.client.CallFailure;
-import io.balsa.kv.ctl.client.Endpoint;
+import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.ctl.output.OutputFormats;
+import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.maintenance.bbolt.BboltFormat;
 import io.balsa.kv.maintenance.snapshot.SnapshotDownload;
 import io.balsa.kv.proto.SnapshotRequest;
@@ -44,6 +47,12 @@ import picocli.CommandLine.Spec;
       those that 'etcdctl snapshot save' creates. 'etcdutl snapshot restore' creates a cluster of etcd \
       from it, with all revisions."""
     })
+@OutputFormats({
+  Printer.Format.simple,
+  Printer.Format.json,
+  Printer.Format.fields,
+  Printer.Format.table
+})
 final class SnapshotSaveCommand implements Callable<Integer> {
   private enum Format {
     balsa(SnapshotRequest.Format.BALSA),
@@ -72,23 +81,23 @@ final class SnapshotSaveCommand implements Callable<Integer> {
   @Option(
       names = "--format",
       paramLabel = "balsa|etcd",
-      description = "Format of the file (default: balsa; etcd if the endpoint runs etcd).")
+      description =
+          "Format of the file (default: balsa; etcd in etcdctl, or if the endpoint runs etcd).")
   private Optional<Format> format = Optional.empty();
 
-  @Mixin private Endpoint endpoint = new Endpoint();
-  @Mixin private Output output = new Output();
+  @Mixin private Client client = new Client();
 
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Override
   public Integer call() throws IOException {
     List<String> failures = new ArrayList<>();
-    for (String member : endpoint.all()) {
+    for (String member : client.endpoints(false)) {
       try {
-        long bytes = save(member);
+        Saved saved = save(member);
         failures.forEach(command.commandLine().getErr()::println);
-        print(member, bytes);
-        return BalsaCtl.SUCCESS;
+        print(member, saved);
+        return 0;
       } catch (StatusRuntimeException e) {
         failures.add(member + ": " + CallFailure.describe(e.getStatus()));
       }
@@ -97,24 +106,29 @@ final class SnapshotSaveCommand implements Callable<Integer> {
         "can't save a snapshot from any endpoint: " + String.join("; ", failures));
   }
 
-  private long save(String member) throws IOException {
+  private record Saved(long bytes, String serverVersion) {}
+
+  private Saved save(String member) throws IOException {
+    Format byDefault = Program.of(command).isEtcdTool() ? Format.etcd : Format.balsa;
     SnapshotRequest request =
-        SnapshotRequest.newBuilder().setFormat(format.orElse(Format.balsa).requested).build();
+        SnapshotRequest.newBuilder().setFormat(format.orElse(byDefault).requested).build();
     // If the download fails, closing the client ends the call, and the member deletes its snapshot.
-    try (StoreClient store = endpoint.open(member);
+    try (StoreClient store = client.storeAt(member);
         SnapshotDownload download = SnapshotDownload.to(file)) {
       Iterator<SnapshotResponse> chunks = store.maintenance().snapshot(request);
       ByteProgress progress = new ByteProgress(command.commandLine().getErr(), "saved");
+      String version = "";
       while (chunks.hasNext()) {
         SnapshotResponse chunk = chunks.next();
         if (download.bytes() == 0) {
+          version = chunk.getVersion();
           checkFormat(member, Format.of(chunk.getBlob().asReadOnlyByteBuffer()));
         }
         download.write(chunk.getBlob().asReadOnlyByteBuffer());
         progress.onProgress(download.bytes(), download.bytes() + chunk.getRemainingBytes());
       }
       download.finish();
-      return download.bytes();
+      return new Saved(download.bytes(), version);
     }
   }
 
@@ -127,17 +141,22 @@ final class SnapshotSaveCommand implements Callable<Integer> {
     }
   }
 
-  private void print(String member, long bytes) {
+  private void print(String member, Saved saved) {
     PrintWriter out = command.commandLine().getOut();
-    if (output.isJson()) {
+    if (Program.of(command).isEtcdTool()) {
+      out.println("Snapshot saved at " + file);
+      if (!saved.serverVersion().isEmpty()) {
+        out.println("Server version " + saved.serverVersion());
+      }
+    } else if (client.printer().format() == Printer.Format.json) {
       Map<String, Object> fields = new LinkedHashMap<>();
       fields.put("file", file.toString());
       fields.put("endpoint", member);
-      fields.put("bytes", bytes);
+      fields.put("bytes", saved.bytes());
       out.println(Output.json(fields));
     } else {
       out.println(
-          "Saved a snapshot of " + member + " to " + file + " (" + Output.bytes(bytes) + ")");
+          "Saved a snapshot of %s to %s (%s)".formatted(member, file, Output.bytes(saved.bytes())));
     }
   }
 }

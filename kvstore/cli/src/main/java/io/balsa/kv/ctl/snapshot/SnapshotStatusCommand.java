@@ -1,25 +1,25 @@
-package io.balsa.kv.ctl;
+package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.client.Program;
+import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.ctl.output.TextTable;
 import io.balsa.kv.maintenance.SnapshotFiles;
+import io.balsa.kv.maintenance.etcd.EtcdSnapshot;
 import io.balsa.kv.maintenance.snapshot.SavedState;
+import io.balsa.kv.rpc.ServerVersion;
 import io.balsa.kv.server.config.JvmHeap;
 import io.balsa.kv.state.StateFiles;
-import io.balsa.kv.state.store.FileTree;
-import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       """
-      HASH equals the result of 'etcdctl endpoint hashkv' for the same revision. TOTAL KEYS counts \
+      In balsactl, HASH equals the result of 'endpoint hashkv' for the same revision. TOTAL KEYS counts \
       the current keys without their history. The command temporarily unpacks the database, which \
       requires as much disk space as the snapshot."""
     })
@@ -38,48 +38,68 @@ final class SnapshotStatusCommand implements Callable<Integer> {
   @Parameters(paramLabel = "FILE", description = "Snapshot to verify.")
   private Path file = Path.of("");
 
-  @Option(
-      names = "--work-dir",
-      paramLabel = "DIR",
-      description = "Directory for the unpacked database (default: the directory of FILE).")
-  private Optional<Path> workDir = Optional.empty();
-
-  @Mixin private Output output = new Output();
+  @Mixin private WorkDirectory workDirectory = new WorkDirectory();
+  @Mixin private FormatOption output = new FormatOption();
 
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Override
   public Integer call() throws IOException {
     try (SavedState saved = SnapshotFiles.open(file)) {
-      print(saved, summary(saved));
+      StateFiles.Summary summary =
+          workDirectory.read(
+              file, saved, state -> StateFiles.summary(state, JvmHeap.stateOfTool()));
+      if (Program.of(command).isEtcdTool()) {
+        printLikeEtcdutl(saved, summary);
+      } else {
+        print(saved, summary);
+      }
     }
-    return BalsaCtl.SUCCESS;
+    return 0;
   }
 
-  private StateFiles.Summary summary(SavedState saved) throws IOException {
-    Path parent = workDir.orElse(file.toAbsolutePath().getParent());
-    Path unpacked = Files.createTempDirectory(parent, file.getFileName() + ".unpacked-");
-    try (ThreadRuntime runtime = new ThreadRuntime()) {
-      return saved.createState(
-          runtime,
-          unpacked,
-          JvmHeap.stateOfTool(),
-          new ByteProgress(command.commandLine().getErr(), "verified"),
-          () -> StateFiles.summary(unpacked, JvmHeap.stateOfTool()));
-    } finally {
-      FileTree.delete(unpacked);
-    }
+  private void printLikeEtcdutl(SavedState saved, StateFiles.Summary summary) throws IOException {
+    EtcdSnapshot.Status status =
+        saved instanceof EtcdSnapshot database
+            ? database.status()
+            : new EtcdSnapshot.Status(summary.hash(), saved.bytes(), ServerVersion.STORAGE);
+    List<String> row =
+        List.of(
+            Integer.toHexString(status.hash()),
+            Long.toString(summary.revision()),
+            Long.toString(summary.keys()),
+            Output.bytes(status.bytes()),
+            status.version());
+    output
+        .printer()
+        .print(
+            new TextTable(
+                List.of("hash", "revision", "total keys", "total size", "version"), List.of(row)),
+            text -> {
+              text.value("Hash", Integer.toUnsignedLong(status.hash()));
+              text.value("Revision", summary.revision());
+              text.value("Keys", summary.keys());
+              text.value("Size", status.bytes());
+              text.value("Version", status.version());
+            },
+            json(summary, status.hash(), status.bytes(), status.version()));
+  }
+
+  private static Map<String, Object> json(
+      StateFiles.Summary summary, int hash, long bytes, String version) {
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("hash", Integer.toUnsignedLong(hash));
+    json.put("revision", summary.revision());
+    json.put("totalKey", summary.keys());
+    json.put("totalSize", bytes);
+    json.put("version", version);
+    return json;
   }
 
   private void print(SavedState saved, StateFiles.Summary summary) throws IOException {
     PrintWriter out = command.commandLine().getOut();
     if (output.isJson()) {
-      Map<String, Object> fields = new LinkedHashMap<>();
-      fields.put("hash", Integer.toUnsignedLong(summary.hash()));
-      fields.put("revision", summary.revision());
-      fields.put("totalKey", summary.keys());
-      fields.put("totalSize", saved.bytes());
-      fields.put("version", saved.version());
+      Map<String, Object> fields = json(summary, summary.hash(), saved.bytes(), saved.version());
       fields.put("compactRevision", summary.compacted());
       fields.put("totalRows", summary.rows());
       saved

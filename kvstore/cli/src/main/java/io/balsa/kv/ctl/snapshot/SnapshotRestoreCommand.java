@@ -1,5 +1,8 @@
-package io.balsa.kv.ctl;
+package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.client.Program;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.server.MemberRestorer;
 import java.io.IOException;
@@ -34,8 +37,8 @@ import picocli.CommandLine.Spec;
       """,
       "",
       """
-      By default, the revision of a Balsa snapshot is raised by 1,000,000,000, and all earlier revisions \
-      are marked as compacted. No revision is therefore used twice, and clients that remember an old \
+      By default, balsactl raises the revision of a Balsa snapshot by 1,000,000,000, and marks all earlier \
+      revisions as compacted. No revision is therefore used twice, and clients that remember an old \
       one, such as the watch caches of Kubernetes, must read their data again. Use --bump-revision=0 \
       only if no client remembers revisions of the old cluster.\
       """,
@@ -90,7 +93,8 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
       names = "--bump-revision",
       paramLabel = "N",
       description =
-          "Number to add to the revision (default: 1000000000; 0 for a snapshot of etcd).")
+          "Number to add to the revision (default: 1000000000; 0 for a snapshot of etcd,"
+              + " and in etcdutl and etcdctl).")
   private Optional<Long> bumpRevision = Optional.empty();
 
   @Option(
@@ -110,12 +114,21 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
               + " or have wrong values.")
   private boolean skipsHashCheck;
 
-  @Mixin private Output output = new Output();
+  @Option(
+      names = "--initial-memory-map-size",
+      hidden = true,
+      description = "Tunes bbolt, which Balsa doesn't use.")
+  long unusedMapBytes;
+
+  @Mixin private FormatOption output = new FormatOption();
 
   @Spec private CommandSpec command = CommandSpec.create();
 
   @Override
   public Integer call() throws IOException {
+    if (Program.of(command).isEtcdTool()) {
+      useRulesOfEtcdutl();
+    }
     if (skipsHashCheck) {
       command
           .commandLine()
@@ -140,11 +153,24 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 skipsHashCheck,
                 new ByteProgress(command.commandLine().getErr(), "restored")));
     print(restored);
-    return BalsaCtl.SUCCESS;
+    return 0;
+  }
+
+  private void useRulesOfEtcdutl() {
+    long bump = bumpRevision.orElse(0L);
+    if (markCompacted.orElse(false) != (bump > 0)) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS,
+          "--bump-revision and --mark-compacted belong together: set both");
+    }
+    bumpRevision = Optional.of(bump);
   }
 
   private void print(MemberRestorer.Result restored) {
-    PrintWriter out = command.commandLine().getOut();
+    PrintWriter out =
+        Program.of(command).isEtcdTool()
+            ? command.commandLine().getErr()
+            : command.commandLine().getOut();
     if (output.isJson()) {
       Map<String, Object> fields = new LinkedHashMap<>();
       fields.put("dataDir", restored.dataDir().toString());

@@ -1,0 +1,49 @@
+package io.balsa.kv.ctl.snapshot;
+
+import io.balsa.kv.maintenance.snapshot.SavedState;
+import io.balsa.kv.server.config.JvmHeap;
+import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.runtime.ThreadRuntime;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Function;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The directory in which a command temporarily unpacks a snapshot. */
+final class WorkDirectory {
+  @Option(
+      names = "--work-dir",
+      paramLabel = "DIR",
+      description =
+          "Directory for the unpacked database (default: that of FILE, if it is writable).")
+  private Optional<Path> workDir = Optional.empty();
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec command = CommandSpec.create();
+
+  /** Verifies and unpacks the snapshot from a file, and applies the function to the state directory. */
+  <T> T read(Path file, SavedState saved, Function<Path, T> reader) throws IOException {
+    Path parent =
+        workDir
+            .or(
+                () ->
+                    Optional.ofNullable(file.toAbsolutePath().getParent())
+                        .filter(Files::isWritable))
+            .orElse(Path.of(System.getProperty("java.io.tmpdir")));
+    Path unpacked = Files.createTempDirectory(parent, file.getFileName() + ".unpacked-");
+    try (ThreadRuntime runtime = new ThreadRuntime()) {
+      return saved.createState(
+          runtime,
+          unpacked,
+          JvmHeap.stateOfTool(),
+          new ByteProgress(command.commandLine().getErr(), "verified"),
+          () -> reader.apply(unpacked));
+    } finally {
+      FileTree.delete(unpacked);
+    }
+  }
+}
