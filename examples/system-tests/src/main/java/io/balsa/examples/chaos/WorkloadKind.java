@@ -31,7 +31,7 @@ enum WorkloadKind {
   /** The workload of {@link #REGISTER}, combined with frequent membership changes. */
   MEMBERSHIP(RegisterWorkload::new);
 
-  /** How long a lease may outlive its TTL. Elections prolong leases, because a new leader restarts all TTLs. */
+  /** How long a lease may outlive its TTL. Elections prolong leases, because a new leader can restart a TTL. */
   private static final long LEASE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final Supplier<Workload> create;

@@ -65,7 +65,12 @@ record EntryText(String type, String details) {
               + " s";
       case LEASE_REVOKE -> lease(command.getLeaseRevoke().getID());
       case LEASE_EXPIRE -> leases(command.getLeaseExpire().getLeasesList());
-      case LEASE_CHECKPOINT -> leases(command.getLeaseCheckpoint().getLeasesList());
+      case LEASE_CHECKPOINT ->
+          ("at "
+                  + command.getLeaseCheckpoint().getClockMillis()
+                  + " ms "
+                  + leases(command.getLeaseCheckpoint().getLeasesList()))
+              .strip();
       case MEMBER_REMOVED -> Long.toHexString(command.getMemberRemoved().getId());
       case USER_ADD -> command.getUserAdd().getName();
       case USER_DELETE -> command.getUserDelete().getName();

@@ -5,12 +5,13 @@ import java.time.Duration;
 /**
  * The lease settings. Immutable.
  *
- * @param electionTimeout Raft's election timeout; each new leader extends all leases by this time
+ * @param electionTimeout Raft's election timeout; a lease that outlasts its leader is extended by this time
  * @param tick the interval at which the leader checks for expired leases
  * @param expiryBatchMax the maximum number of expired leases that one log entry revokes
  * @param expiryPause how long the leader waits before it retries a failed revocation of expired leases
- * @param checkpointInterval how often the leader writes the remaining TTL of long leases to the Raft log
- * @param checkpointBatchMax the maximum number of leases whose remaining TTLs are written with one log entry
+ * @param checkpointInterval the time without a renewal after which a lease's deadline is written to the Raft log, and
+ *     the longest pause between two writes of the lease clock
+ * @param checkpointBatchMax the maximum number of leases whose deadlines are written with one log entry
  */
 public record LeaseConfig(
     Duration electionTimeout,
@@ -55,7 +56,7 @@ public record LeaseConfig(
     return ceilSeconds(electionTimeout.toMillis() * 3 / 2);
   }
 
-  static long ceilSeconds(long millis) {
+  private static long ceilSeconds(long millis) {
     return Math.floorDiv(millis + 999, 1000L);
   }
 }

@@ -1,12 +1,11 @@
 package io.balsa.kv.lease;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.lease.LeaseExpiryQueue.Lease;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
-import io.balsa.kv.proto.command.LeaseRemainders;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.ApplyListener;
@@ -16,7 +15,6 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.model.Bytes;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the expiry of leases while this member leads. {@link #onStatus} starts and stops the tracking when the
- * leadership changes. {@link #tick} proposes to revoke expired leases and to checkpoint the remaining TTL of long
+ * leadership changes. {@link #tick} proposes to revoke expired leases and to checkpoint the deadlines of idle
  * leases.
  *
  * <p>Thread-safe and non-blocking. The lock that guards the deadlines is never held during calls to other components.
@@ -63,11 +61,12 @@ public final class Lessor implements ApplyListener {
    * again while they are in flight. Only the notifications of the apply thread add and remove
    * leases. They precede the end of a heartbeat round, so a request finds every lease in the queue.
    *
-   * A checkpoint records the remaining TTL of a long lease in the Raft log, so that the lease
-   * expires even if the leader changes often. After a checkpoint, a new leader starts from the
-   * remaining TTL instead of the full TTL of rule 1. A renewal must therefore first clear the
-   * checkpoint with another log entry. Without a checkpoint, a renewal doesn't write to the log.
-   * The renewals of a lease therefore write at most one entry per checkpoint interval.
+   * Rule 1 alone would keep an abandoned lease alive while leaders keep changing. A checkpoint
+   * therefore replicates the deadline of an idle lease, and later leaders use it instead of the full
+   * TTL. The deadline refers to the lease clock, which each leader continues from the last value in
+   * the log. That value was read before the leader applied it, so the lease clock never runs faster
+   * than the leaders' clocks. A renewal is answered only when the lease has no checkpoint, either
+   * committed or in flight. Without a checkpoint, a renewal doesn't write to the log.
    */
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
 
@@ -84,9 +83,6 @@ public final class Lessor implements ApplyListener {
   private final Executor background;
   private final LeadershipConfirmation leadership;
   private final Object lock = new Object();
-
-  /** Serializes the proposals that write or clear checkpoints. Acquired before {@link #lock}. */
-  private final Object checkpointOrder = new Object();
 
   /** The current term's deadlines; null if this member doesn't lead. {@link #lock} guards the field and its content. */
   private @Nullable LeaseExpiryQueue expiryQueue;
@@ -116,13 +112,13 @@ public final class Lessor implements ApplyListener {
 
   /** Must be called after each change of the node's status. Starts or stops the tracking of leases. */
   public void onStatus(NodeStatus status) {
-    List<CompletableFuture<Void>> lateRenewals = List.of();
+    List<CompletableFuture<Void>> renewals = List.of();
     LeaseExpiryQueue newQueue = null;
     synchronized (lock) {
       boolean isSameTerm =
           expiryQueue != null && status.isLeader() && expiryQueue.term == status.term();
       if (!isSameTerm && expiryQueue != null) {
-        lateRenewals = expiryQueue.allLateRenewals();
+        renewals = expiryQueue.takeWaitingRenewals();
         expiryQueue = null;
       }
       if (!isSameTerm && status.isLeader()) {
@@ -130,8 +126,7 @@ public final class Lessor implements ApplyListener {
         expiryQueue = newQueue;
       }
     }
-    lateRenewals.forEach(
-        renewal -> renewal.completeExceptionally(KvError.LEADER_CHANGED.exception()));
+    renewals.forEach(renewal -> renewal.completeExceptionally(KvError.LEADER_CHANGED.exception()));
     if (newQueue != null) {
       promote(newQueue);
     }
@@ -162,8 +157,9 @@ public final class Lessor implements ApplyListener {
       return;
     }
     List<LeaseRecord> records = leases.all();
+    long leaseClock = leases.clockMillis();
     synchronized (lock) {
-      newQueue.promote(records, now());
+      newQueue.promote(records, leaseClock, now());
     }
     LOG.info(
         "tracking the expiry of {} leases as leader of term {}", records.size(), newQueue.term);
@@ -183,41 +179,31 @@ public final class Lessor implements ApplyListener {
 
   /** Ends the current incarnation of a lease, and begins the next one, if any. */
   private void replace(long id, @Nullable LeaseRecord next) {
-    List<CompletableFuture<Void>> lateRenewals;
+    List<CompletableFuture<Void>> renewals;
     synchronized (lock) {
       if (expiryQueue == null) {
         return;
       }
-      lateRenewals = expiryQueue.remove(id);
+      renewals = expiryQueue.remove(id);
       if (next != null) {
         expiryQueue.add(next, now());
       }
     }
-    lateRenewals.forEach(renewal -> renewal.complete(null));
+    renewals.forEach(renewal -> renewal.complete(null));
   }
 
   /** A member can be elected before it has restored a snapshot. The next tick loads the leases of the new state. */
   @Override
   public void onRestored() {
-    List<CompletableFuture<Void>> lateRenewals;
+    List<CompletableFuture<Void>> renewals;
     synchronized (lock) {
       if (expiryQueue == null) {
         return;
       }
-      lateRenewals = expiryQueue.allLateRenewals();
+      renewals = expiryQueue.takeWaitingRenewals();
       expiryQueue = new LeaseExpiryQueue(expiryQueue.term, config, now());
     }
-    lateRenewals.forEach(renewal -> renewal.complete(null));
-  }
-
-  @Override
-  public void onLeaseCheckpointed(long id, long remainingSeconds) {
-    synchronized (lock) {
-      Lease lease = expiryQueue == null ? null : expiryQueue.get(id);
-      if (lease != null && remainingSeconds > 0) {
-        lease.isCheckpointed = true;
-      }
-    }
+    renewals.forEach(renewal -> renewal.complete(null));
   }
 
   // ---- requests ----
@@ -236,26 +222,26 @@ public final class Lessor implements ApplyListener {
   }
 
   private CompletableFuture<Long> renewAsLeader(long id, long term) {
-    Lease lease;
+    LeaseExpiryQueue queue;
+    CompletableFuture<Void> clearedOrEnded;
     synchronized (lock) {
-      LeaseExpiryQueue queue = queueOf(term);
-      lease = queue.get(id);
+      queue = queueOf(term);
+      TrackedLease lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(0L);
       }
       long now = now();
       queue.expireIfOverdue(lease, now);
-      if (lease.isExpired) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        lease.addLateRenewal(ended);
-        return ended.thenCompose(done -> renewAsLeader(id, term));
-      }
-      if (!lease.isCheckpointed) {
+      if (!lease.isExpired) {
         queue.renew(lease, now);
-        return CompletableFuture.completedFuture(lease.ttlSeconds);
+        if (!lease.isCheckpointed) {
+          return CompletableFuture.completedFuture(lease.ttlSeconds);
+        }
       }
+      clearedOrEnded = lease.addWaitingRenewal();
     }
-    return clearCheckpoint(lease, term).thenCompose(done -> renewAfterClearing(lease, term, done));
+    proposeCheckpoint(queue);
+    return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));
   }
 
   /** @throws io.balsa.kv.api.KvException LEADER_CHANGED if the term has ended or its leases aren't loaded yet */
@@ -267,39 +253,10 @@ public final class Lessor implements ApplyListener {
     return queue;
   }
 
-  /** Proposes to clear a lease's checkpoint. Completes with true if the command was committed in the given term. */
-  private CompletableFuture<Boolean> clearCheckpoint(Lease lease, long term) {
-    CompletableFuture<Outcome<KvResult>> logged;
-    synchronized (checkpointOrder) {
-      synchronized (lock) {
-        lease.clearingRenewals++;
-      }
-      logged = replica.propose(checkpointCommand(List.of(lease.seen(0)), term));
-    }
-    return logged.thenApply(outcome -> hasTakenEffect(outcome, term));
-  }
-
   private static boolean hasTakenEffect(@Nullable Outcome<KvResult> outcome, long term) {
     return outcome instanceof Outcome.Committed<KvResult> committed
         && committed.id().term() == term
         && committed.result() instanceof KvResult.Ok;
-  }
-
-  private CompletableFuture<Long> renewAfterClearing(Lease lease, long term, boolean committed) {
-    synchronized (lock) {
-      lease.clearingRenewals--;
-      LeaseExpiryQueue queue = queueOf(term);
-      if (queue.get(lease.id) == lease) {
-        if (committed && !lease.isExpired) {
-          lease.isCheckpointed = false;
-          queue.renew(lease, now());
-          return CompletableFuture.completedFuture(lease.ttlSeconds);
-        }
-        queue.scheduleCheckpoint(lease, now());
-        return CompletableFuture.failedFuture(KvError.TIMEOUT.exception());
-      }
-    }
-    return renewAsLeader(lease.id, term); // The incarnation has ended.
   }
 
   /** The remaining TTL; empty if the lease doesn't exist. Fails like {@link #renew} if this member doesn't lead. */
@@ -310,7 +267,7 @@ public final class Lessor implements ApplyListener {
   private CompletableFuture<Optional<TimeToLive>> timeToLiveAsLeader(long id, long term) {
     synchronized (lock) {
       LeaseExpiryQueue queue = queueOf(term);
-      Lease lease = queue.get(id);
+      TrackedLease lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(Optional.empty());
       }
@@ -330,7 +287,7 @@ public final class Lessor implements ApplyListener {
           return records;
         }
         for (LeaseRecord record : records.subList(from, to)) {
-          Lease lease = expiryQueue.get(record.id());
+          TrackedLease lease = expiryQueue.get(record.id());
           if (lease != null) {
             remainingMillis.put(record.id(), expiryQueue.remainingMillis(lease, now()));
           }
@@ -361,33 +318,44 @@ public final class Lessor implements ApplyListener {
       promote(queue);
       return;
     }
+    proposeCheckpoint(queue);
     if (!leases.mayExpire()) {
       return;
     }
-    logCheckpoints(queue);
     proposeExpiredBatch(queue);
   }
 
-  private void logCheckpoints(LeaseExpiryQueue queue) {
-    List<SeenLease> checkpoints;
-    CompletableFuture<Outcome<KvResult>> logged;
-    synchronized (checkpointOrder) {
-      synchronized (lock) {
-        checkpoints = queue.checkpointBatch(now());
-      }
-      if (checkpoints.isEmpty()) {
-        return;
-      }
-      Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
-      logged = replica.propose(checkpointCommand(checkpoints, queue.term));
+  private void proposeCheckpoint(LeaseExpiryQueue queue) {
+    boolean mayExpire = leases.mayExpire();
+    LeaseDeadlines.Builder checkpoint;
+    synchronized (lock) {
+      checkpoint = expiryQueue == queue ? queue.checkpoints.next(now(), mayExpire) : null;
     }
+    if (checkpoint == null) {
+      return;
+    }
+    Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
+    KvCommand.Builder command =
+        KvCommand.newBuilder().setLeaseCheckpoint(checkpoint.setTerm(queue.term));
     var unused =
-        logged.whenComplete(
-            (outcome, failure) -> {
-              if (!(outcome instanceof Outcome.Committed<KvResult>)) {
-                LOG.debug("failed to log {} lease checkpoints: {}", checkpoints.size(), outcome);
-              }
-            });
+        replica
+            .propose(CommandCodec.encode(command))
+            .whenCompleteAsync(
+                (outcome, failure) -> onCheckpointOutcome(queue, outcome), background);
+  }
+
+  private void onCheckpointOutcome(LeaseExpiryQueue queue, @Nullable Outcome<KvResult> outcome) {
+    boolean hasEffect = hasTakenEffect(outcome, queue.term);
+    List<CompletableFuture<Void>> renewals;
+    synchronized (lock) {
+      renewals = queue.checkpoints.onOutcome(hasEffect);
+    }
+    renewals.forEach(renewal -> renewal.complete(null));
+    if (hasEffect) {
+      proposeCheckpoint(queue);
+    } else {
+      LOG.debug("failed to log a lease checkpoint, retrying: {}", outcome);
+    }
   }
 
   /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
@@ -435,12 +403,6 @@ public final class Lessor implements ApplyListener {
           "failed to revoke expired leases, retrying: {}",
           String.valueOf(outcome == null ? failure : outcome));
     }
-  }
-
-  private static Bytes checkpointCommand(List<SeenLease> checkpoints, long term) {
-    LeaseRemainders remainders =
-        LeaseRemainders.newBuilder().addAllLeases(checkpoints).setTerm(term).build();
-    return CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(remainders));
   }
 
   /** Returns the number of tracked leases; 0 if this member doesn't lead. */

@@ -21,7 +21,7 @@ public enum KvFailpoint implements Failpoint {
   WATCH_BEFORE_LIVE("before new events are sent to the watches that are up to date"),
   WATCH_BEFORE_HISTORY("before a watch that is behind reads from the history"),
   LEASE_BEFORE_EXPIRY("leases have expired; their revocation isn't proposed yet"),
-  LEASE_BEFORE_CHECKPOINT("before the remaining TTLs of leases are proposed"),
+  LEASE_BEFORE_CHECKPOINT("before a checkpoint of leases is proposed"),
   STOP_BEFORE_TRANSFER("a leader is stopping; it hasn't transferred leadership yet");
 
   private final String meaning;

@@ -30,8 +30,6 @@ public interface ApplyListener {
   /** Called when a lease is revoked or has expired. {@link #onApplied} reports the deletion of its keys. */
   default void onLeaseRevoked(long id) {}
 
-  default void onLeaseCheckpointed(long id, long remainingSeconds) {}
-
   /** Called when a token is issued, and again if its log entry is replayed after a restart. */
   default void onTokenIssued(TokenIssue token) {}
 

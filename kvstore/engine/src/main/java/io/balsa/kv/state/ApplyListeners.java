@@ -40,11 +40,6 @@ final class ApplyListeners implements ApplyListener {
   }
 
   @Override
-  public void onLeaseCheckpointed(long id, long remainingSeconds) {
-    notifyEach(listener -> listener.onLeaseCheckpointed(id, remainingSeconds));
-  }
-
-  @Override
   public void onTokenIssued(TokenIssue token) {
     notifyEach(listener -> listener.onTokenIssued(token));
   }

@@ -25,8 +25,8 @@ import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
-import io.balsa.kv.proto.command.LeaseRemainders;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
 import io.balsa.kv.proto.command.TicketClaim;
@@ -470,15 +470,17 @@ final class CommandBatch {
     notifications.add(listener -> listener.onLeaseRevoked(id));
   }
 
-  private Message checkpoint(LeaseRemainders request) {
+  private Message checkpoint(LeaseDeadlines request) {
+    if (request.getTerm() == entry.term()) {
+      LeaseTable.advanceClock(rows, request.getClockMillis());
+    }
     for (SeenLease seen : request.getLeasesList()) {
       LeaseRecord lease = findUnchanged(seen, request.getTerm()).orElse(null);
       if (lease != null) {
-        long remaining = seen.getRemainingTtl();
+        long deadline = seen.getDeadlineMillis();
         LeaseTable.store(
             rows,
-            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), remaining, lease.grantIndex()));
-        notifications.add(listener -> listener.onLeaseCheckpointed(lease.id(), remaining));
+            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex()));
       }
     }
     return emptyResponse();

@@ -27,6 +27,11 @@ public final class LeaseView {
     return !isStandby.getAsBoolean();
   }
 
+  /** The {@linkplain LeaseTable#clockMillis lease clock}. */
+  public long clockMillis() {
+    return publisher.read(now -> LeaseTable.clockMillis(now.snapshot()));
+  }
+
   public Optional<LeaseRecord> lookup(long id) {
     return publisher.read(now -> Optional.ofNullable(LeaseTable.find(now.snapshot(), id)));
   }

@@ -13,6 +13,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.StoreWrites;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -353,6 +355,7 @@ class LessorTest {
   @Test
   void newLeaderContinuesFromCheckpoint() {
     lead();
+    advance(Duration.ofMinutes(20).toMillis()); // A young leader writes more often.
     grant(7, 3600);
     advance(Duration.ofMinutes(21).toMillis());
     assertThat(log.commands).filteredOn(KvCommand::hasLeaseCheckpoint).hasSize(4);
@@ -361,6 +364,97 @@ class LessorTest {
     assertThat(lessor.timeToLive(7).join())
         .hasValueSatisfying(
             remaining -> assertThat(remaining.remainingSeconds()).isBetween(2400L, 2402L));
+  }
+
+  @Test
+  void abandonedLeaseEndsAlthoughLeadersKeepChanging() {
+    grant(7, 10);
+    int terms = 0;
+    for (; exists(7) && terms < 100; terms++) {
+      lead();
+      advance(500);
+      stepDown();
+      advance(60_000); // The time without a leader doesn't count.
+    }
+    assertThat(terms).as("the first term after the TTL and an election timeout").isEqualTo(23);
+  }
+
+  @Test
+  void replayedGrantDoesNotHideCheckpoint() {
+    grant(7, 10);
+    LeaseRecord granted = state.leases().lookup(7).orElseThrow();
+    lead();
+    advance(750);
+    replica.holdBarriers(true);
+    lead();
+    lessor.onLeaseGranted(granted, false);
+    replica.holdBarriers(false);
+    assertThat(lessor.renew(7, PERMITTED)).isCompletedWithValue(10L);
+    assertThat(state.leases().all()).containsExactly(granted);
+  }
+
+  @Test
+  void renewalClearsCheckpointThatPrecededTheReportOfTheGrant() {
+    grant(7, 10);
+    LeaseRecord granted = state.leases().lookup(7).orElseThrow();
+    lead();
+    replica.holdProposals(true);
+    advance(250);
+    lessor.onLeaseGranted(granted, false);
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    replica.holdProposals(false);
+    assertThat(renewal).isCompletedWithValue(10L);
+    assertThat(state.leases().all()).containsExactly(granted);
+  }
+
+  @Test
+  void rejectedCheckpointIsRepeated() {
+    grant(7, 10);
+    lead();
+    replica.rejectNextProposal();
+    advance(500);
+    replica.rejectNextProposal();
+    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    assertThat(state.leases().all()).allMatch(LeaseRecord::isCheckpointed);
+    assertThat(renewal).isNotDone();
+    advance(250);
+    assertThat(renewal).isCompletedWithValue(10L);
+  }
+
+  @Test
+  void renewalsAfterLeaderChangeShareEntriesAndThenNeedNone() {
+    LongStream.rangeClosed(1, 100).forEach(id -> grant(id, 10));
+    lead();
+    advance(250);
+    log.commands.clear();
+    for (int round = 0; round < 100; round++) {
+      replica.holdProposals(true);
+      var renewals =
+          LongStream.rangeClosed(1, 100).mapToObj(id -> lessor.renew(id, PERMITTED)).toList();
+      replica.holdProposals(false);
+      assertThat(renewals).allMatch(renewal -> renewal.getNow(0L) == 10);
+      advance(4_000);
+    }
+    assertThat(log.commands).hasSize(2);
+  }
+
+  @Test
+  void idleLeasesAreWrittenOnceAndNothingIsWrittenWithoutLeases() {
+    LongStream.rangeClosed(1, 2000).forEach(id -> grant(id, 3600));
+    log.commands.clear();
+    for (int term = 0; term < 2; term++) {
+      lead();
+      advance(Duration.ofMinutes(40).toMillis());
+    }
+    assertThat(log.commands)
+        .hasSizeLessThan(100)
+        .flatMap(command -> command.getLeaseCheckpoint().getLeasesList())
+        .hasSize(2000);
+    log.commands.clear();
+    advance(Duration.ofMinutes(10).toMillis());
+    lead();
+    advance(Duration.ofMinutes(10).toMillis());
+    assertThat(log.commands).isEmpty();
   }
 
   @Test
@@ -435,7 +529,7 @@ class LessorTest {
   }
 
   @Test
-  void shortLeasesAreNeverCheckpointed() {
+  void stableLeaderDoesNotCheckpointShortLeases() {
     lead();
     grant(7, 300);
     advance(Duration.ofMinutes(5).toMillis());

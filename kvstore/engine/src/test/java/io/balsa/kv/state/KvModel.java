@@ -18,7 +18,7 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.LeaseRemainders;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.Comparator;
@@ -113,15 +113,15 @@ final class KvModel {
     return seen.getGrantIndex() == grantIndex(seen.getId());
   }
 
-  private Message checkpoint(LeaseRemainders remainders, long term) {
-    boolean counts = remainders.getTerm() == term;
-    for (SeenLease point : remainders.getLeasesList()) {
+  private Message checkpoint(LeaseDeadlines deadlines, long term) {
+    boolean counts = deadlines.getTerm() == term;
+    for (SeenLease point : deadlines.getLeasesList()) {
       if (counts && isCurrent(point)) {
         leases.computeIfPresent(
             point.getId(),
             (id, old) ->
                 new LeaseRecord(
-                    id, old.grantedTtlSeconds(), point.getRemainingTtl(), old.grantIndex()));
+                    id, old.grantedTtlSeconds(), point.getDeadlineMillis(), old.grantIndex()));
       }
     }
     return CommandDone.newBuilder().setHeader(header()).build();

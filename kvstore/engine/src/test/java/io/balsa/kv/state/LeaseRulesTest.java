@@ -7,8 +7,8 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
-import io.balsa.kv.proto.command.LeaseRemainders;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
@@ -105,25 +105,31 @@ class LeaseRulesTest {
   }
 
   @Test
-  void checkpointSetsRemainingTtl() {
+  void checkpointSetsDeadlineAndClock() {
     kv.grant(1, 60);
-    SeenLease.Builder point = kv.seen(1).setRemainingTtl(20);
-    SeenLease.Builder unknown = kv.seen(2).setRemainingTtl(20);
+    SeenLease.Builder point = kv.seen(1).setDeadlineMillis(20);
+    SeenLease.Builder unknown = kv.seen(2).setDeadlineMillis(20);
     kv.apply(
         KvCommand.newBuilder()
             .setLeaseCheckpoint(
-                LeaseRemainders.newBuilder().setTerm(kv.term).addLeases(unknown).addLeases(point)));
+                LeaseDeadlines.newBuilder()
+                    .setClockMillis(5)
+                    .setTerm(kv.term)
+                    .addLeases(unknown)
+                    .addLeases(point)));
     assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 20, 1));
-    assertThat(kv.machine.leases().all().get(0).effectiveTtlSeconds()).isEqualTo(20);
+    assertThat(kv.machine.leases().clockMillis()).isEqualTo(5);
   }
 
   @Test
   void checkpointOfDeposedLeaderIsIgnored() {
     kv.grant(1, 60);
-    SeenLease.Builder point = kv.seen(1).setRemainingTtl(20);
-    LeaseRemainders.Builder stale = LeaseRemainders.newBuilder().setTerm(kv.term).addLeases(point);
+    SeenLease.Builder point = kv.seen(1).setDeadlineMillis(20);
+    LeaseDeadlines.Builder stale =
+        LeaseDeadlines.newBuilder().setClockMillis(5).setTerm(kv.term).addLeases(point);
     kv.term++;
     kv.apply(KvCommand.newBuilder().setLeaseCheckpoint(stale));
+    assertThat(kv.machine.leases().clockMillis()).isZero();
     assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 0, 1));
   }
 

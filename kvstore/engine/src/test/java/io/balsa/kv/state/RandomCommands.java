@@ -5,8 +5,8 @@ import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
-import io.balsa.kv.proto.command.LeaseRemainders;
 import io.balsa.kv.proto.command.MemberRemoved;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.rows.VersionRow;
@@ -66,9 +66,9 @@ final class RandomCommands extends RandomRequests {
     } else if (dice < 98) {
       SeenLease.Builder point = seen(grantIndex);
       return command.setLeaseCheckpoint(
-          LeaseRemainders.newBuilder()
+          LeaseDeadlines.newBuilder()
               .setTerm(term - random.nextInt(2))
-              .addLeases(point.setRemainingTtl(random.nextInt(50))));
+              .addLeases(point.setDeadlineMillis(random.nextInt(50))));
     }
     return command.setMemberRemoved(MemberRemoved.newBuilder().setId(random.nextInt(3)));
   }

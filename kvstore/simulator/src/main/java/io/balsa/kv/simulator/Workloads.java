@@ -7,6 +7,7 @@ import io.balsa.kv.simulator.keys.CompactionOracle;
 import io.balsa.kv.simulator.keys.KeysOracle;
 import io.balsa.kv.simulator.keys.KeysWorkload;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lease.ShortTerms;
 import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.maintenance.BackupWorkload;
 import io.balsa.kv.simulator.maintenance.CorruptionWorkload;
@@ -64,7 +65,7 @@ final class Workloads {
           sometimes("locks", 35, LockWorkload::new),
           sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes"),
           sometimes("prefixes", 20, PrefixWorkload::new),
-          sometimes("rates", 8, RateWorkload::new),
+          sometimes("rates", 8, RateWorkload::new).excluding("short-terms"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -76,6 +77,7 @@ final class Workloads {
           sometimes("operator", 50, Operator::new),
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
+          sometimes("short-terms", 15, ShortTerms::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new));
 
   record Choice(
@@ -92,7 +94,15 @@ final class Workloads {
     /** Turns off the workloads that expect the store to accept their calls. */
     Choice alone() {
       return excluding(
-          "keys", "watches", "leases", "locks", "standby", "maintenance", "backup", "corruption");
+          "keys",
+          "watches",
+          "leases",
+          "short-terms",
+          "locks",
+          "standby",
+          "maintenance",
+          "backup",
+          "corruption");
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lease.ShortTerms;
 import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.operator.Caretaker;
 import io.balsa.kv.simulator.oracle.LivenessOracle;
@@ -28,11 +29,17 @@ final class FeatureSeedsTest {
         run.add(new StandbyWorkload(run));
         run.add(new Caretaker(run));
         run.add(new Faults(run));
+        run.add(new ShortTerms(run));
         run.execute();
         reached.addAll(world.reached().keySet());
       }
     }
     assertThat(reached)
-        .contains("lease renewed", "lease expired", "lock granted", "leader observed");
+        .contains(
+            "lease renewed",
+            "lease expired",
+            "lease expired in short terms",
+            "lock granted",
+            "leader observed");
   }
 }

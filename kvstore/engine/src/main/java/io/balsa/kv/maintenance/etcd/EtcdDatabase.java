@@ -100,7 +100,7 @@ public final class EtcdDatabase {
     Optional<BboltCursor> leases = bucket(EtcdSchema.LEASE);
     while (leases.isPresent() && leases.get().next()) {
       Lease lease = parse(leases.get(), Lease.parser(), "a lease");
-      receiver.accept(new LeaseRecord(lease.getID(), lease.getTTL(), lease.getRemainingTTL(), 0));
+      receiver.accept(new LeaseRecord(lease.getID(), lease.getTTL(), 0, 0));
     }
   }
 

@@ -163,6 +163,7 @@ public final class EtcdExport {
         EtcdSchema.LEASE, () -> new TableEntries(open(leases), EtcdExport::lease, null));
   }
 
+  /** Omits the remaining TTL: unless its checkpoints are enabled, etcd would also use it for all later renewals. */
   private static BboltEntry lease(StoreCursor row) {
     LeaseRecord lease = LeaseTable.decode(row);
     return entry(
@@ -170,7 +171,6 @@ public final class EtcdExport {
         Lease.newBuilder()
             .setID(lease.id())
             .setTTL(lease.grantedTtlSeconds())
-            .setRemainingTTL(lease.remainingTtlSeconds())
             .build()
             .toByteArray());
   }

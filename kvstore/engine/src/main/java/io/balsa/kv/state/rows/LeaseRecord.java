@@ -3,15 +3,14 @@ package io.balsa.kv.state.rows;
 /**
  * The replicated data of a lease. Immutable.
  *
- * @param remainingTtlSeconds the remaining TTL at the last checkpoint; 0 if there was none
+ * @param deadlineMillis the end of the TTL on the {@linkplain LeaseTable#clockMillis lease clock}; 0 without a checkpoint
  * @param grantIndex the index of the entry that granted or restarted the lease, which distinguishes the incarnations of
  *     an id; 0 for an imported lease
  */
-public record LeaseRecord(
-    long id, long grantedTtlSeconds, long remainingTtlSeconds, long grantIndex) {
+public record LeaseRecord(long id, long grantedTtlSeconds, long deadlineMillis, long grantIndex) {
 
-  /** The TTL with which a new leader restarts the lease. */
-  public long effectiveTtlSeconds() {
-    return remainingTtlSeconds > 0 ? remainingTtlSeconds : grantedTtlSeconds;
+  /** Whether a new leader continues the TTL instead of restarting it. */
+  public boolean isCheckpointed() {
+    return deadlineMillis != 0;
   }
 }

@@ -93,10 +93,22 @@ public final class LeaseTable {
     byte[] row =
         ByteBuffer.allocate(3 * Long.BYTES)
             .putLong(lease.grantedTtlSeconds())
-            .putLong(lease.remainingTtlSeconds())
+            .putLong(lease.deadlineMillis())
             .putLong(lease.grantIndex())
             .array();
     rows.put(Tables.lease(lease.id()), row);
+  }
+
+  /** Returns the lease clock: the time that leaders have recorded as leading, in milliseconds. */
+  public static long clockMillis(OrderedReader rows) {
+    byte[] row = rows.get(Tables.LEASE_CLOCK);
+    return row == null ? 0 : ByteBuffer.wrap(row).getLong();
+  }
+
+  public static void advanceClock(BatchOverlay rows, long toMillis) {
+    if (toMillis > clockMillis(rows)) {
+      rows.put(Tables.LEASE_CLOCK, ByteBuffer.allocate(Long.BYTES).putLong(toMillis).array());
+    }
   }
 
   public static void remove(BatchOverlay rows, long id) {

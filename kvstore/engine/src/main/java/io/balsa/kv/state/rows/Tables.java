@@ -14,12 +14,13 @@ public final class Tables {
    *   'K' | key                                    ->  the newest version of an existing key          (VersionRow)
    *   'L' | revision (8) | sub (4)                 ->  the put or delete event at that position       (EventRow)
    *   'I' | key, escaped | ~revision (8) | ~sub(4) ->  the version that the event there superseded    (VersionRow)
-   *   'E' | lease id (8)                           ->  granted TTL (8) | remaining (8) | index (8)    (LeaseTable)
+   *   'E' | lease id (8)                           ->  granted TTL (8) | deadline (8) | index (8)     (LeaseTable)
    *   'A' | lease id (8) | key                     ->  claims on an attached key (8); empty for one   (LeaseTable)
    *   'W' | member id (8) | alarm type (4)         ->  the alarm's origin (1)                         (AlarmTable)
    *   'U' | user name                              ->  UserRow                                        (AuthTable)
    *   'R' | role name                              ->  Role                                           (AuthTable)
    *   'M' | 'a'                                    ->  AuthSettings                                   (AuthTable)
+   *   'M' | 'c'                                    ->  the lease clock (8)                            (LeaseTable)
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  empty: this is a standby cluster, which follows another one
@@ -47,6 +48,7 @@ public final class Tables {
   public static final byte[] STATE = {'M', 's'};
   public static final byte[] AUTH = {'M', 'a'};
   public static final byte[] HISTORY_REMOVED = {'M', 'h'};
+  public static final byte[] LEASE_CLOCK = {'M', 'c'};
   public static final byte[] DOWNGRADE = {'M', 'd'};
   public static final byte[] STANDBY = {'M', 'f'};
   public static final byte[] EMPTY_VALUE = new byte[0];

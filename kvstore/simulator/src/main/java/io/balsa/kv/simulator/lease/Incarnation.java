@@ -4,6 +4,7 @@ import static io.balsa.raft.testkit.world.World.FOREVER;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
 import io.balsa.kv.state.rows.LeaseRecord;
+import java.util.OptionalLong;
 
 /** A lease from one grant to its end. Times are those at which the first member applied the change. */
 final class Incarnation {
@@ -25,11 +26,8 @@ final class Incarnation {
   /** The latest time at which a renewal was received or answered. */
   long renewedNanos;
 
-  /** The remaining TTL in the replicated state; 0 if there is no checkpoint. */
-  long checkpointSeconds;
-
-  /** The last entry of the batch that has set {@link #checkpointSeconds}. */
-  long checkpointIndex;
+  /** The time from the replicated lease clock to its deadline, if it has a checkpoint. */
+  OptionalLong checkpointMillis = OptionalLong.empty();
 
   Incarnation(LeaseRecord lease, long now) {
     this.id = lease.id();

@@ -8,6 +8,7 @@ import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -32,6 +34,8 @@ public final class LeaseLedger implements MemberListener {
 
   /** The incarnations that the batch in progress has ended. */
   private final List<Incarnation> justEnded = new ArrayList<>();
+
+  private long newestIndex;
 
   /** @param onEnded called after the batch that has ended an incarnation */
   LeaseLedger(World world, Consumer<Incarnation> onEnded) {
@@ -97,6 +101,19 @@ public final class LeaseLedger implements MemberListener {
       }
     }
     justEnded.clear();
+    if (through.index() > newestIndex && process.engine().isPresent()) {
+      newestIndex = through.index();
+      readCheckpoints(process.engine().orElseThrow().context().state().leases());
+    }
+  }
+
+  private void readCheckpoints(LeaseView state) {
+    for (LeaseRecord lease : state.all()) {
+      findOrBegin(lease).checkpointMillis =
+          lease.isCheckpointed()
+              ? OptionalLong.of(lease.deadlineMillis() - state.clockMillis())
+              : OptionalLong.empty();
+    }
   }
 
   private static boolean revokes(Entry entry, Incarnation lease) {
@@ -150,16 +167,6 @@ public final class LeaseLedger implements MemberListener {
     public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
       applied.put(lease.id(), findOrBegin(lease));
       publish();
-    }
-
-    @Override
-    public void onLeaseCheckpointed(long id, long remainingSeconds) {
-      Incarnation lease = Objects.requireNonNull(applied.get(id));
-      long index = state.lastApplied().index();
-      if (index >= lease.checkpointIndex) {
-        lease.checkpointIndex = index;
-        lease.checkpointSeconds = remainingSeconds;
-      }
     }
 
     @Override

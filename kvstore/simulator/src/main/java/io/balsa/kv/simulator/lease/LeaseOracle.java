@@ -98,9 +98,8 @@ public final class LeaseOracle implements Workload {
 
   /** A new leader may continue from the checkpoint at any time. */
   private void checkCheckpoint(Incarnation lease) {
-    if (lease.checkpointSeconds > 0) {
-      checkEnd(lease, run.now() + lease.checkpointSeconds * SECOND, lease.promisedNanos);
-    }
+    lease.checkpointMillis.ifPresent(
+        millis -> checkEnd(lease, run.now() + millis * MILLI, lease.promisedNanos));
   }
 
   private void onEnded(Incarnation lease) {

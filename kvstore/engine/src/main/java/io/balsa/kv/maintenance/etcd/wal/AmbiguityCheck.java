@@ -85,7 +85,7 @@ final class AmbiguityCheck {
       case PUT -> attach(command.getPut());
       case TXN -> puts(command.getTxn()).forEach(this::attach);
       case AUTO_ALARM -> followAlarm(command.getAutoAlarm());
-      case DELETE_RANGE, AUTO_COMPACTION, LEASE_GRANT, LEASE_REVOKE, LEASE_CHECKPOINT -> {}
+      case DELETE_RANGE, AUTO_COMPACTION, LEASE_GRANT, LEASE_REVOKE -> {}
       default -> {
         if (isAllowed(command) && succeeds(() -> auth = AuthCommands.of(command, auth))) {
           foreignLeases.clear();

@@ -5,11 +5,8 @@ import io.balsa.kv.maintenance.etcd.EtcdDatabase;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserChangePasswordRequest;
-import io.balsa.kv.proto.LeaseCheckpoint;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.command.LeaseRemainders;
-import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.etcd.WalEntry;
 import io.balsa.kv.proto.etcd.WalRequest;
 import io.balsa.kv.proto.etcd.WalV2Request;
@@ -89,7 +86,7 @@ public final class EntryTranslator {
         yield command.setLeaseGrant(request.getLeaseGrant().toBuilder().setTTL(ttl));
       }
       case LEASE_REVOKE -> command.setLeaseRevoke(request.getLeaseRevoke());
-      case LEASE_CHECKPOINT -> command.setLeaseCheckpoint(remainders(entry, request));
+      case LEASE_CHECKPOINT -> command; // Like an import, omits remaining TTLs (decision 55).
       case AUTH_ENABLE -> command.setAuthEnable(request.getAuthEnable());
       case AUTH_DISABLE -> command.setAuthDisable(request.getAuthDisable());
       case USER_ADD -> command.setUserAdd(withHash(entry, request.getUserAdd()));
@@ -129,15 +126,6 @@ public final class EntryTranslator {
     if (isWrite && !request.getPath().toStringUtf8().startsWith("/0/")) {
       throw new WalException(entry, "is a write of API version 2, which Balsa doesn't provide");
     }
-  }
-
-  private static LeaseRemainders remainders(WalEntry entry, WalRequest request) {
-    LeaseRemainders.Builder remainders = LeaseRemainders.newBuilder().setTerm(entry.getTerm());
-    for (LeaseCheckpoint lease : request.getLeaseCheckpoint().getCheckpointsList()) {
-      remainders.addLeases(
-          SeenLease.newBuilder().setId(lease.getID()).setRemainingTtl(lease.getRemainingTTL()));
-    }
-    return remainders.build();
   }
 
   private AuthUserAddRequest withHash(WalEntry entry, AuthUserAddRequest request)
