@@ -16,7 +16,7 @@ public record BootstrapInfo(Kind kind, SortedMap<MemberId, List<String>> peerUrl
   public enum Kind {
     /** The member is an initial member of a bootstrapped cluster. */
     FOUNDER,
-    /** The member was added to an existing cluster. */
+    /** The member was added to an existing cluster, or continues a member of etcd. */
     JOINED,
     /** The member is an initial member of a cluster that was restored from a snapshot. */
     RESTORED,

@@ -15,7 +15,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -44,15 +47,23 @@ public final class MemberList implements MemberDirectory {
 
   /** Returns the first membership of a cluster with these voters. */
   public static Membership initial(Collection<Member> voters) {
-    Map<NodeId, Bytes> data = new TreeMap<>();
+    return membershipOf(voters, List.of());
+  }
+
+  /** Returns the membership of these voters and learners. */
+  public static Membership membershipOf(Collection<Member> members, List<MemberId> removed) {
+    SortedSet<NodeId> voters = new TreeSet<>();
+    SortedSet<NodeId> learners = new TreeSet<>();
+    SortedMap<NodeId, Bytes> data = new TreeMap<>();
     Map<NodeId, String> endpoints = new TreeMap<>();
-    for (Member voter : voters) {
-      data.put(node(voter), encode(voter));
-      endpoints.put(node(voter), endpoint(voter));
+    for (Member member : members) {
+      (member.getIsLearner() ? learners : voters).add(node(member));
+      data.put(node(member), encode(member));
+      endpoints.put(node(member), endpoint(member));
     }
-    return Membership.ofVoters(data.keySet())
+    return new Membership(voters, new TreeSet<>(), learners)
         .withEndpoints(endpoints)
-        .withData(Membership.Data.ofMembers(data));
+        .withData(new Membership.Data(data, encodeRemoved(removed)));
   }
 
   /** Returns the data of a membership from which all members except one are removed. */
@@ -101,7 +112,10 @@ public final class MemberList implements MemberDirectory {
 
   /** Returns the data of the group after the removal of further members. */
   Bytes removedAnd(List<MemberId> further) {
-    List<MemberId> all = Stream.concat(removed.stream(), further.stream()).distinct().toList();
+    return encodeRemoved(Stream.concat(removed.stream(), further.stream()).distinct().toList());
+  }
+
+  private static Bytes encodeRemoved(List<MemberId> all) {
     List<MemberId> newest = all.subList(Math.max(0, all.size() - REMOVED_MAX), all.size());
     ByteBuffer ids = ByteBuffer.allocate(Long.BYTES * newest.size());
     newest.forEach(id -> ids.putLong(id.value()));

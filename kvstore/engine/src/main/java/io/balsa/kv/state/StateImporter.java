@@ -5,6 +5,8 @@ import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
 import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.mvcc.MvccWriter;
+import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.HistoryPosition;
@@ -16,6 +18,8 @@ import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.EntryId;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
@@ -37,6 +41,7 @@ public final class StateImporter implements AutoCloseable {
 
   private StoreSnapshot written;
   private BatchOverlay rows;
+  private Optional<EntryId> continued = Optional.empty();
 
   private StateImporter(OrderedStore store, VersionCache versions) {
     this.store = store;
@@ -48,6 +53,16 @@ public final class StateImporter implements AutoCloseable {
   /** Creates an empty state in a directory that doesn't contain one yet. */
   public static StateImporter create(Path dir, KvStateConfig config) {
     return new StateImporter(config.openStore(dir), config.limits().newVersionCache());
+  }
+
+  /**
+   * Makes the state that of a member whose cluster continues. The members import at different entries, so their state
+   * hashes start at 0 instead of covering the imported rows.
+   */
+  public void continueAfter(EntryId applied, List<Alarm> alarms) {
+    continued = Optional.of(applied);
+    alarms.forEach(alarm -> AlarmTable.store(rows, alarm));
+    commit();
   }
 
   public void addLease(LeaseRecord lease) {
@@ -91,8 +106,9 @@ public final class StateImporter implements AutoCloseable {
    * @param removedBefore the revision before which compacted history has been removed; -1 for none
    */
   public void finish(long revision, long compacted, long removedBefore) {
+    long hash = continued.isPresent() ? 0 : checksum.getValue();
     AppliedStateRow state =
-        new AppliedStateRow(EntryId.ZERO, revision, compacted, checksum.getValue());
+        new AppliedStateRow(continued.orElse(EntryId.ZERO), revision, compacted, hash);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
       rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore));

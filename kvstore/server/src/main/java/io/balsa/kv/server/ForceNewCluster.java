@@ -43,9 +43,9 @@ final class ForceNewCluster {
 
   private ForceNewCluster() {}
 
-  /** Throws a {@link StartupException} if the flag is set and the data directory contains no member. */
-  static void check(ServerConfig config, Optional<MemberIdentity> owner) {
-    if (config.forceNewCluster() && owner.isEmpty()) {
+  /** Throws a {@link StartupException} if the flag is set. For a data directory that contains no member. */
+  static void rejectFlag(ServerConfig config) {
+    if (config.forceNewCluster()) {
       throw new StartupException(
           "--force-new-cluster: the data directory "
               + config.dataDir()

@@ -14,6 +14,7 @@ import io.balsa.kv.request.Replica;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.KnownMembers;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.server.directory.RemovedException;
@@ -121,20 +122,23 @@ public final class LocalMember {
     Optional<MemberIdentity> owner =
         DataDirectory.findIdentity(environment.disk(), config.dataDir());
     owner.ifPresent(identity -> rejectConflict(config, identity));
-    ForceNewCluster.check(config, owner);
+    EtcdFiles etcd = new EtcdFiles(environment.disk(), config.dataDir(), config.storage().walDir());
     this.frontend = frontends.apply(resources);
     PeerPort peerPort = environment.peerPort(config);
     // As in etcd, the flags that describe the cluster matter only at the first start. The peer port
     // is bound after the bootstrap. If it were bound earlier, the queries of other initial members
     // would time out instead of failing immediately.
     MemberIdentity identity =
-        owner.orElseGet(() -> MemberBootstrap.identify(config, environment, peerPort));
+        owner
+            .or(new EtcdConversion(config, environment, etcd)::run)
+            .orElseGet(() -> MemberBootstrap.identify(config, environment, peerPort));
     Runnable releasePeerPort = peerPort.reserve();
     resources.add("the socket for peers", releasePeerPort);
     this.directory =
         DataDirectory.open(
             environment.disk(), config.dataDir(), identity, config.storage().walDir());
     resources.add("the data directory", directory::close);
+    etcd.markOutdated();
     frontend.createFiles();
     this.runtime = environment.runtime(resources);
     ForceNewCluster.apply(config, directory, environment, runtime);

@@ -77,6 +77,7 @@ final class MemberBootstrap {
    */
   static MemberIdentity identify(
       ServerConfig config, MemberEnvironment environment, PeerPort peerPort) {
+    ForceNewCluster.rejectFlag(config);
     try (ResourceStack resources = new ResourceStack()) {
       MemberBootstrap bootstrap =
           new MemberBootstrap(config, environment.runtime(resources), peerPort);

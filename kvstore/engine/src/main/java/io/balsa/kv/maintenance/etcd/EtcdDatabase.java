@@ -19,12 +19,14 @@ import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -145,14 +147,38 @@ public final class EtcdDatabase {
   }
 
   public Compaction readCompaction() throws IOException {
-    long scheduled = compactionRevision(EtcdSchema.SCHEDULED_COMPACTION);
-    long finished = compactionRevision(EtcdSchema.FINISHED_COMPACTION);
+    long scheduled = metaNumber(EtcdSchema.SCHEDULED_COMPACTION);
+    long finished = metaNumber(EtcdSchema.FINISHED_COMPACTION);
     return new Compaction(Math.max(scheduled, finished), finished);
   }
 
-  private long compactionRevision(String name) throws IOException {
+  private long metaNumber(String name) throws IOException {
     byte[] value = value(EtcdSchema.META, name);
     return value == null || value.length < Long.BYTES ? -1 : ByteBuffer.wrap(value).getLong();
+  }
+
+  /** The last entry that the database includes. Its term is 0 before etcd 3.5. */
+  public EntryId readApplied() throws IOException {
+    return new EntryId(
+        Math.max(0, metaNumber(EtcdSchema.TERM)),
+        Math.max(0, metaNumber(EtcdSchema.CONSISTENT_INDEX)));
+  }
+
+  /** Reads a small bucket whose keys and values are text. */
+  public Map<String, String> readTexts(String bucket) throws IOException {
+    Map<String, String> texts = new TreeMap<>();
+    Optional<BboltCursor> rows = bucket(bucket);
+    while (rows.isPresent() && rows.get().next()) {
+      texts.put(
+          new String(rows.get().key(), StandardCharsets.UTF_8),
+          StandardCharsets.UTF_8.decode(rows.get().value()).toString());
+    }
+    return texts;
+  }
+
+  /** The size of the database, including its free pages. */
+  public long bytes() {
+    return file.pageBytesInUse();
   }
 
   /** The version of the storage format or, before 3.6, of the cluster; empty if the file contains neither. */

@@ -2,8 +2,6 @@ package io.balsa.kv.maintenance.etcd;
 
 import io.balsa.kv.maintenance.bbolt.BboltException;
 import io.balsa.kv.maintenance.bbolt.BboltFile;
-import io.balsa.kv.maintenance.etcd.EtcdDatabase.Compaction;
-import io.balsa.kv.maintenance.etcd.EtcdDatabase.StoredEvent;
 import io.balsa.kv.maintenance.snapshot.SavedState;
 import io.balsa.kv.maintenance.snapshot.SnapshotArchive;
 import io.balsa.kv.maintenance.snapshot.SnapshotEncoder;
@@ -40,8 +38,6 @@ public final class EtcdSnapshot implements SavedState {
 
   /** Small, because the JVM optimizes {@link MessageDigest#update} only after some thousand calls. */
   private static final int HASHED_BYTES = 4 << 10;
-
-  private static final int PROGRESS_EVENTS = 4096;
 
   private final Path path;
   private final BboltFile file;
@@ -177,7 +173,9 @@ public final class EtcdSnapshot implements SavedState {
     try {
       reading(
           () -> {
-            importInto(directory, config, progress);
+            try (StateImporter state = StateImporter.create(directory, config)) {
+              EtcdImport.run(database, state, progress);
+            }
             return directory;
           });
       try {
@@ -206,45 +204,6 @@ public final class EtcdSnapshot implements SavedState {
           path,
           "is damaged at an unknown offset: its SHA-256 hash doesn't match; save a new snapshot"
               + " or use another copy");
-    }
-  }
-
-  private void importInto(Path directory, KvStateConfig config, Progress progress)
-      throws IOException {
-    Compaction compaction = database.readCompaction();
-    try (StateImporter state = StateImporter.create(directory, config)) {
-      state.setAuth(database.readAuth());
-      database.readLeases(state::addLease);
-      ImportProgress events = new ImportProgress(progress, file.pageBytesInUse());
-      database.readHistory(
-          event -> {
-            state.addEvent(event.position(), event.isDelete(), event.keyValue());
-            events.add(event);
-          });
-      long revision = Math.max(1, Math.max(events.revision, compaction.compacted()));
-      state.finish(revision, compaction.compacted(), compaction.removed());
-    }
-  }
-
-  /** Counts the imported events and reports them from time to time. */
-  private static final class ImportProgress {
-    private final Progress progress;
-    private final long total;
-    private long events;
-    private long bytes;
-    private long revision;
-
-    ImportProgress(Progress progress, long total) {
-      this.progress = progress;
-      this.total = total;
-    }
-
-    void add(StoredEvent event) {
-      revision = event.position().revision();
-      bytes += event.keyValue().getKey().size() + event.keyValue().getValue().size();
-      if (++events % PROGRESS_EVENTS == 0) {
-        progress.onProgress(Math.min(bytes, total), total);
-      }
     }
   }
 

@@ -16,6 +16,7 @@ import io.balsa.kv.model.UsageException;
 import io.balsa.kv.quota.QuotaSettings;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.grpc.ClientPort;
 import io.balsa.kv.server.port.HttpEndpoint;
 import io.balsa.kv.server.port.HttpEndpoint.ConsoleLocation;
@@ -150,7 +151,7 @@ public record ServerConfig(
         urls,
         clientTls,
         peerTls,
-        initialCluster(flags, name, urls, DataDirectory.hasIdentity(disk, dataDir)),
+        initialCluster(flags, name, urls, hasStarted(flags, disk, dataDir)),
         joinsExisting(flags),
         flags.isOn("force-new-cluster"),
         memory,
@@ -351,6 +352,11 @@ public record ServerConfig(
               + urls.advertisePeer());
     }
     return cluster;
+  }
+
+  private static boolean hasStarted(Flags flags, Disk disk, Path dataDir) {
+    return DataDirectory.hasIdentity(disk, dataDir)
+        || new EtcdFiles(disk, dataDir, StorageSettings.of(flags, dataDir).walDir()).hasLog();
   }
 
   private static boolean joinsExisting(Flags flags) {

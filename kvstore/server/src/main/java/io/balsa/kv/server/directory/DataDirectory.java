@@ -25,6 +25,7 @@ import org.slf4j.LoggerFactory;
  * log.location where the Raft log is, see LogLocation
  * state/       key-value state
  * snapshots/   snapshots received from a leader
+ * converted    exists if the data came from etcd's files, see EtcdFiles
  * damaged, repair, repairs, log.damaged-N   see RepairRecord and SelfRepair
  * </pre>
  */
@@ -102,7 +103,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static StartupException unusable(Path dir, IOException e) {
+  static StartupException unusable(Path dir, IOException e) {
     return new StartupException(
         "can't use the data directory "
             + dir

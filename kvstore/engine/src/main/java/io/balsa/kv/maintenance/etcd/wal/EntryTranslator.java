@@ -121,7 +121,7 @@ public final class EntryTranslator {
   }
 
   /** The paths below {@code /0} describe the cluster. All others belong to clients. */
-  private static void requireNoData(WalEntry entry, WalV2Request request) throws WalException {
+  static void requireNoData(WalEntry entry, WalV2Request request) throws WalException {
     boolean isWrite = !Set.of("QGET", "SYNC").contains(request.getMethod().toStringUtf8());
     if (isWrite && !request.getPath().toStringUtf8().startsWith("/0/")) {
       throw new WalException(entry, "is a write of API version 2, which Balsa doesn't provide");

@@ -90,7 +90,7 @@ public record MemberChange(
     return Optional.of(ofJson(Kind.PUBLISH, id, json(request.getV2().getValue())));
   }
 
-  private static MemberChange ofJson(Kind kind, long id, JsonObject member) {
+  static MemberChange ofJson(Kind kind, long id, JsonObject member) {
     String name = field(member, "name").map(JsonElement::getAsString).orElse("");
     return new MemberChange(kind, id, name, urls(member, "peerURLs"), urls(member, "clientURLs"));
   }
@@ -108,7 +108,7 @@ public record MemberChange(
         .toList();
   }
 
-  private static Optional<JsonElement> field(JsonObject member, String name) {
+  static Optional<JsonElement> field(JsonObject member, String name) {
     return Optional.ofNullable(member.get(name)).filter(value -> !value.isJsonNull());
   }
 }

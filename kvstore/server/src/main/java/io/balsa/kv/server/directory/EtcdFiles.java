@@ -1,0 +1,186 @@
+package io.balsa.kv.server.directory;
+
+import io.balsa.kv.maintenance.bbolt.BboltException;
+import io.balsa.kv.maintenance.bbolt.BboltFile;
+import io.balsa.kv.maintenance.etcd.EtcdDatabase;
+import io.balsa.kv.model.StartupException;
+import io.balsa.raft.file.disk.Disk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** etcd's files in a data directory. Ensures that neither etcd nor Balsa serves the older of the two copies. Immutable. */
+public final class EtcdFiles {
+  private static final Logger log = LoggerFactory.getLogger(EtcdFiles.class);
+
+  /** A directory that etcd takes for the newest segment of its log. etcd can't read it, names it, and exits. */
+  private static final String MARKER =
+      "ffffffffffffffff-0000000000000000.wal.outdated-because-Balsa-holds-the-data.wal";
+
+  /** Among Balsa's files: the fingerprint of the files that were converted. */
+  private static final String CONVERTED = "converted";
+
+  private final Disk disk;
+  private final Path dataDir;
+  private final Optional<Path> separateWalDir;
+
+  public EtcdFiles(Disk disk, Path dataDir, Optional<Path> walDir) {
+    this.disk = disk;
+    this.dataDir = dataDir;
+    this.separateWalDir = walDir;
+  }
+
+  public Path snapDir() {
+    return dataDir.resolve("member/snap");
+  }
+
+  public Path walDir() {
+    return separateWalDir.orElse(dataDir.resolve("member/wal"));
+  }
+
+  /** Returns whether etcd has a log here, and therefore ignores the flags that describe a new cluster. */
+  public boolean hasLog() {
+    try {
+      return !segments().isEmpty();
+    } catch (IOException e) {
+      return false; // The start reports the error.
+    }
+  }
+
+  private List<String> segments() throws IOException {
+    return disk.exists(walDir())
+        ? disk.list(walDir()).stream()
+            .filter(name -> name.endsWith(".wal") && !name.equals(MARKER))
+            .toList()
+        : List.of();
+  }
+
+  /**
+   * Returns the fingerprint of the files to convert; empty if there are none. For a directory without Balsa's files.
+   *
+   * @throws StartupException if the files are in use, incomplete or outdated
+   */
+  public List<String> findUnconverted() {
+    try {
+      List<String> fingerprint = fingerprint();
+      if (fingerprint.isEmpty()) {
+        return fingerprint;
+      }
+      if (disk.exists(walDir().resolve(MARKER))) {
+        throw new StartupException(
+            ("etcd's files in %s are outdated: Balsa has continued from them, but its data in %s is missing. Put it back, or remove this"
+                    + " member from the cluster and add a new one. To return all members to the state of etcd's files, delete %s")
+                .formatted(dataDir, DataDirectory.filesIn(dataDir), walDir().resolve(MARKER)));
+      }
+      if (!hasLog()) {
+        throw new StartupException(
+            ("%s is a database of etcd, but its log isn't in %s. Correct --wal-dir, or create a new cluster from the database with"
+                    + " 'balsactl snapshot restore'")
+                .formatted(snapDir().resolve("db"), walDir()));
+      }
+      return fingerprint;
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDir, e);
+    }
+  }
+
+  /** Durably records in Balsa's files that they were converted from the files with this fingerprint. */
+  public void recordConversion(DataDirectory converted, List<String> fingerprint)
+      throws IOException {
+    disk.replace(
+        DataDirectory.filesIn(converted.path()),
+        CONVERTED,
+        String.join("\n", fingerprint).getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * Durably prevents starts of etcd. Must be called before Balsa changes its data.
+   *
+   * @throws StartupException if etcd's files aren't those that were converted
+   */
+  public void markOutdated() {
+    try {
+      List<String> fingerprint = fingerprint();
+      if (!fingerprint.isEmpty()) {
+        requireConverted(fingerprint);
+        log.warn(
+            "etcd's files {} are outdated; copying them is no backup. Delete them when you no longer need them, but keep {}",
+            describe(),
+            DataDirectory.filesIn(dataDir));
+      }
+      disk.createDirectories(walDir().resolve(MARKER));
+    } catch (IOException e) {
+      throw DataDirectory.unusable(dataDir, e);
+    }
+  }
+
+  private void requireConverted(List<String> fingerprint) throws IOException {
+    Path files = DataDirectory.filesIn(dataDir);
+    Path file = files.resolve(CONVERTED);
+    String recorded = disk.exists(file) ? new String(disk.read(file), StandardCharsets.UTF_8) : "";
+    if (!recorded.lines().toList().containsAll(fingerprint)) {
+      throw new StartupException(
+          ("%s contains data of Balsa and other data of etcd: etcd has run on it since, or a restore has added files. Choose the same on all"
+                  + " members. To continue with Balsa's data, move %s away. To convert etcd's data, move %s%s away, and delete %s if it exists")
+              .formatted(
+                  dataDir,
+                  describe(),
+                  files,
+                  separateWalDir.map(dir -> " and " + dir.resolve("log")).orElse(""),
+                  walDir().resolve(MARKER)));
+    }
+  }
+
+  private String describe() {
+    return snapDir() + " and " + walDir() + "/0*";
+  }
+
+  /** Returns a line each for the log and the database, if they exist. Copies and refused starts of etcd don't change them. */
+  private List<String> fingerprint() throws IOException {
+    List<String> lines = new ArrayList<>();
+    List<String> segments = segments();
+    if (!segments.isEmpty()) {
+      String newest = segments.get(segments.size() - 1);
+      lines.add(newest + " " + Long.toHexString(checksum(walDir().resolve(newest))));
+    }
+    Path database = snapDir().resolve("db");
+    if (disk.exists(database) && Files.size(database) > 0) {
+      try (BboltFile file = BboltFile.open(database)) {
+        long index = new EtcdDatabase(file).readApplied().index();
+        if (index > 0) { // A refused start of etcd creates an empty database.
+          lines.add("db " + index);
+        }
+      } catch (BboltException e) {
+        lines.add("db damaged");
+      }
+    }
+    return lines;
+  }
+
+  private long checksum(Path segment) throws IOException {
+    try (FileChannel file = FileChannel.open(segment)) {
+      // etcd locks its newest segment while it runs.
+      if (file.tryLock(0, Long.MAX_VALUE, true) == null) {
+        throw new StartupException(
+            "etcd is running on the data directory "
+                + dataDir
+                + ". Stop etcd on all members, then start Balsa");
+      }
+      CRC32C crc = new CRC32C();
+      ByteBuffer buffer = ByteBuffer.allocate(64 << 10);
+      while (file.read(buffer.clear()) > 0) {
+        crc.update(buffer.flip());
+      }
+      return crc.getValue();
+    }
+  }
+}
