@@ -36,6 +36,9 @@ public interface CallTransport {
     /** Delivers a request that was {@linkplain #pull pulled}. */
     void onRequest(Message request);
 
+    /** Fails the call, because a request is malformed. */
+    void fail(Throwable failure);
+
     /** Reports that all requests were delivered. */
     void onHalfClose();
 

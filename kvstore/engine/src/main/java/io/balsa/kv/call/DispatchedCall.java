@@ -143,7 +143,8 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private void handleSingleRequest() {
     Message single = request;
     if (single == null) {
-      throw new CallException(Code.INTERNAL, "Half-closed without a request");
+      Code asInEtcd = rpc.isUnary() ? Code.UNKNOWN : Code.INTERNAL;
+      throw new CallException(asInEtcd, "Half-closed without a request");
     }
     dispatcher.authorize(this, single); // The client can delay the half-close at will.
     if (access.kind() != Access.Kind.READ) {

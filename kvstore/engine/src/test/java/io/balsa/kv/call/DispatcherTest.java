@@ -95,7 +95,7 @@ final class DispatcherTest {
     twice.sendOnly(EMPTY);
     assertThat(member.outcomes)
         .extracting(CallStatus::code)
-        .containsExactly(Code.INTERNAL, Code.INTERNAL);
+        .containsExactly(Code.UNKNOWN, Code.INTERNAL);
     assertThat(handled).isEmpty();
   }
 

@@ -2,6 +2,8 @@ package io.balsa.kv.http;
 
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.http.json.JsonResponses;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -10,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A call over plain HTTP/1.1. The body contains all requests, and a stream has one response per line. */
-final class GatewayCall extends JsonCall {
+/** A call over plain HTTP. The body contains the requests, and a stream has one response per line. */
+final class GatewayCall extends JsonCall implements HttpExchange.BodyReader {
   private static final byte[] EMPTY_REQUEST = {'{', '}'};
   private static final CallStatus TIMED_OUT =
       new CallStatus(Code.DEADLINE_EXCEEDED, "context deadline exceeded");
@@ -19,6 +21,13 @@ final class GatewayCall extends JsonCall {
   private final HttpExchange exchange;
   private @Nullable Future<?> deadline;
   private boolean hasBegun;
+  private boolean hasAllInput;
+
+  /** Completes when the handler has received all requests in the latest part of the body. */
+  private CompletableFuture<Void> partConsumed = new CompletableFuture<>();
+
+  /** The status with which the stream ends if its handler succeeds. */
+  private CallStatus inputStatus = CallStatus.OK;
 
   GatewayCall(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {
     super(gateway, route, exchange, GatewayMetadata.of(exchange.headers()));
@@ -31,8 +40,8 @@ final class GatewayCall extends JsonCall {
       return;
     }
     timeoutNanos.ifPresent(nanos -> deadline = exchange.schedule(nanos, () -> close(TIMED_OUT)));
-    receive(exchange.body());
     if (!rpc.has(Rpc.Trait.BIDI)) {
+      receive(exchange.body());
       receive(EMPTY_REQUEST); // Counts only if the body is empty.
     }
     start();
@@ -40,7 +49,39 @@ final class GatewayCall extends JsonCall {
   }
 
   @Override
+  public CompletableFuture<Void> onPart(byte[] json, boolean isLast) {
+    CompletableFuture<Void> consumed = new CompletableFuture<>();
+    run(
+        () -> {
+          if (isClosed()) {
+            consumed.complete(null);
+          } else {
+            partConsumed = consumed;
+            hasAllInput = isLast;
+            receive(json);
+          }
+        });
+    return consumed;
+  }
+
+  @Override
+  public void onTooLarge(int bytesMax) {
+    close(
+        new CallStatus(Code.RESOURCE_EXHAUSTED, "a request is larger than " + bytesMax + " bytes"));
+  }
+
+  @Override
   void onInputConsumed() {
+    partConsumed.complete(null);
+    if (hasAllInput) {
+      halfClose();
+    }
+  }
+
+  /** As in etcd, only the input ends: earlier requests get their responses, and watches continue. */
+  @Override
+  void onInvalidLaterRequest(CallException invalid) {
+    inputStatus = invalid.status();
     halfClose();
   }
 
@@ -57,8 +98,9 @@ final class GatewayCall extends JsonCall {
   }
 
   @Override
-  void finish(CallStatus status) {
-    if (rpc.isUnary()) {
+  void finish(CallStatus outcome) {
+    CallStatus status = outcome.isOk() ? inputStatus : outcome;
+    if (rpc.isUnary() || !hasStarted()) {
       JsonGateway.reject(exchange, status);
       return;
     }
@@ -79,6 +121,7 @@ final class GatewayCall extends JsonCall {
   @Override
   void end() {
     super.end();
+    partConsumed.complete(null);
     if (deadline != null) {
       deadline.cancel(false);
     }

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 final class GatewayTimeout {
   private static final String HEADER = "grpc-timeout";
 
-  private static final Pattern FORMAT = Pattern.compile("([0-9]{1,8})([HMSmun])");
+  private static final Pattern FORMAT = Pattern.compile("([0-9]{1,18})([HMSmun])");
 
   private static final Map<String, TimeUnit> UNITS =
       Map.of(

@@ -1,16 +1,18 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.http.json.JsonFramer;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.FullHttpResponse;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
 
 /** An HTTP/1.1 connection, which processes one request at a time. Runs on the connection's event loop. */
 public final class HttpConnection extends ChannelDuplexHandler {
-  /** The maximum size of a request's headers, as in etcd. */
+  /** The maximum size of a request's first line, and of its headers, as in etcd. */
   private static final int HEADER_BYTES_MAX = 1 << 20;
 
   /*
@@ -47,6 +49,9 @@ public final class HttpConnection extends ChannelDuplexHandler {
    * an endless stream has disconnected. If the client sends more input in the meantime, the connection queues this
    * input and stops reading, so that the queue stays small. From then on, a disconnected client is noticed only when a
    * write fails.
+   *
+   * If the body is a stream of requests, the handler starts with the head. The limits of a body (size, memory and time)
+   * then apply to each request in the stream, and input is queued until the handler has consumed the previous part.
    */
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
   private static final int IDLE_SECONDS_MAX = 60;
@@ -72,7 +77,13 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private ByteBuf body = Unpooled.EMPTY_BUFFER;
   private boolean isTooLarge;
 
-  /** The request that is being processed. While this field is set, further input is queued. */
+  /** Set while a body is being received that is a stream of requests. */
+  private @Nullable JsonFramer framer;
+
+  /** Whether the handler has yet to consume a part of such a body. Further input is queued. */
+  private boolean awaitsReader;
+
+  /** The request that is being processed. While this field is set, further requests are queued. */
   private @Nullable HttpExchange current;
 
   /** Whether the connection closes after the current response. */
@@ -98,9 +109,19 @@ public final class HttpConnection extends ChannelDuplexHandler {
     pipeline
         .addLast(incomplete)
         .addLast(new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS))
-        .addLast(new HttpServerCodec(new HttpDecoderConfig().setMaxHeaderSize(HEADER_BYTES_MAX)))
+        .addLast(new BinaryInputCheck())
+        .addLast(new HttpServerCodec(decoderConfig()))
         .addLast(new HttpServerKeepAliveHandler())
         .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete));
+  }
+
+  /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
+  private static HttpDecoderConfig decoderConfig() {
+    return new HttpDecoderConfig()
+        .setMaxInitialLineLength(HEADER_BYTES_MAX)
+        .setMaxHeaderSize(HEADER_BYTES_MAX)
+        .setAllowDuplicateContentLengths(true) // Only equal ones.
+        .setStrictLineParsing(false);
   }
 
   @Override
@@ -119,6 +140,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private void startRequestTimeout(ChannelHandlerContext ctx) {
+    stopRequestTimeout();
     Runnable close =
         () -> {
           if (!awaitsMemory) {
@@ -131,6 +153,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void stopRequestTimeout() {
     if (requestTimeout != null) {
       requestTimeout.cancel(false);
+      requestTimeout = null;
     }
   }
 
@@ -139,12 +162,16 @@ public final class HttpConnection extends ChannelDuplexHandler {
     incomplete.onDecoded();
     if (!(message instanceof HttpObject part) || isClosing) {
       ReferenceCountUtil.release(message);
-    } else if (current != null || awaitsMemory || !queued.isEmpty()) {
+    } else if (isPaused() || !queued.isEmpty()) {
       queued.add(part);
       ctx.channel().config().setAutoRead(false);
     } else {
       receive(ctx, part);
     }
+  }
+
+  private boolean isPaused() {
+    return awaitsMemory || awaitsReader || (current != null && framer == null);
   }
 
   private void receive(ChannelHandlerContext ctx, HttpObject part) {
@@ -175,8 +202,15 @@ public final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private void begin(ChannelHandlerContext ctx, HttpRequest request) {
+    try {
+      RequestTarget.toOriginForm(request);
+      framer = JsonGateway.hasRequestStream(request) ? new JsonFramer() : null;
+    } catch (IllegalArgumentException invalidTarget) {
+      reject(ctx, HttpResponseStatus.BAD_REQUEST);
+      return;
+    }
     head = request;
-    isTooLarge = HttpUtil.getContentLength(request, -1L) > bodyBytesMax;
+    isTooLarge = framer == null && HttpUtil.getContentLength(request, -1L) > bodyBytesMax;
     if (HttpUtil.is100ContinueExpected(request)) {
       if (isTooLarge) {
         reject(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
@@ -186,6 +220,9 @@ public final class HttpConnection extends ChannelDuplexHandler {
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE),
                 ctx.voidPromise());
       }
+    }
+    if (framer != null) {
+      handle(ctx, request, new byte[0]);
     }
   }
 
@@ -200,7 +237,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
     }
     HttpRequest request = head;
     long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
-    long needed = BODY_COPIES * (announced < 0 ? bodyBytesMax : announced);
+    long needed = BODY_COPIES * (announced < 0 ? bodyBytesMax : Math.min(announced, bodyBytesMax));
     if (memory.tryExtend(needed)) {
       return true;
     }
@@ -213,14 +250,27 @@ public final class HttpConnection extends ChannelDuplexHandler {
     awaitsMemory = false;
     if (!isClosing) {
       // The client couldn't send while it waited, and the timeout may have expired in the meantime.
-      stopRequestTimeout();
       startRequestTimeout(ctx);
     }
     receiveQueued(ctx);
   }
 
   private void receiveBody(ChannelHandlerContext ctx, HttpContent content) {
-    ByteBuf more = content.content();
+    boolean isLast = content instanceof LastHttpContent;
+    int previousBytes = body.readableBytes();
+    append(ctx, content.content());
+    if (framer != null) {
+      receiveStream(ctx, framer, previousBytes, isLast);
+    } else if (isLast && head != null) {
+      handle(ctx, head, takeBody(body.readableBytes()));
+    }
+    if (isLast) {
+      head = null;
+      framer = null;
+    }
+  }
+
+  private void append(ChannelHandlerContext ctx, ByteBuf more) {
     isTooLarge |= body.readableBytes() + more.readableBytes() > bodyBytesMax;
     if (isTooLarge) {
       // Discards the rest of the body. If the connection were closed at once, clients that send the
@@ -230,23 +280,63 @@ public final class HttpConnection extends ChannelDuplexHandler {
       body = body == Unpooled.EMPTY_BUFFER ? ctx.alloc().buffer(more.readableBytes()) : body;
       body.writeBytes(more);
     }
-    HttpRequest request = head;
-    if (content instanceof LastHttpContent && request != null) {
-      byte[] complete = ByteBufUtil.getBytes(body);
+  }
+
+  /** Removes the first bytes of the body. The rest moves to a new buffer, because the old one may be large. */
+  private byte[] takeBody(int bytes) {
+    byte[] taken = new byte[bytes];
+    body.readBytes(taken);
+    ByteBuf rest = body.isReadable() ? body.copy() : Unpooled.EMPTY_BUFFER;
+    body.release();
+    body = rest;
+    return taken;
+  }
+
+  /** Passes the complete requests in the body to the handler. */
+  private void receiveStream(
+      ChannelHandlerContext ctx, JsonFramer objects, int scannedBytes, boolean isLast) {
+    HttpExchange.BodyReader reader = current == null ? null : current.bodyReader();
+    if (reader == null || isTooLarge) {
       releaseBody();
-      head = null;
-      try {
-        HttpExchange exchange = new HttpExchange(ctx.channel(), request, complete);
-        current = exchange;
-        stopRequestTimeout();
-        handle(exchange);
-      } catch (IllegalArgumentException invalidTarget) {
-        reject(ctx, HttpResponseStatus.BAD_REQUEST);
+      memory.set(0);
+      if (reader != null && current != null) {
+        current.setBodyReader(null);
+        reader.onTooLarge(bodyBytesMax);
       }
+      return;
+    }
+    int completeBytes = 0;
+    for (int i = scannedBytes; i < body.readableBytes(); i++) {
+      completeBytes = objects.advance(body.getByte(i)) ? i + 1 : completeBytes;
+    }
+    if (isLast || completeBytes > 0) {
+      stopRequestTimeout();
+      awaitsReader = true;
+      var unused =
+          reader
+              .onPart(takeBody(isLast ? body.readableBytes() : completeBytes), isLast)
+              .thenRunAsync(() -> onPartConsumed(ctx), ctx.executor());
+    } else if (requestTimeout == null && body.isReadable()) {
+      startRequestTimeout(ctx);
     }
   }
 
-  private void handle(HttpExchange exchange) {
+  private void onPartConsumed(ChannelHandlerContext ctx) {
+    awaitsReader = false;
+    memory.set(0);
+    receiveQueued(ctx);
+  }
+
+  private void handle(ChannelHandlerContext ctx, HttpRequest request, byte[] content) {
+    HttpExchange exchange = new HttpExchange(ctx.channel(), request, content);
+    current = exchange;
+    stopRequestTimeout();
+    // Probes such as netcat close their half of the connection before they read the page.
+    ctx.channel()
+        .config()
+        .setOption(
+            ChannelOption.ALLOW_HALF_CLOSURE,
+            exchange.isGetOrHead() && !exchange.isWebSocketRequest());
     if (isTooLarge) {
       exchange.respond(
           HttpReply.text(
@@ -269,6 +359,10 @@ public final class HttpConnection extends ChannelDuplexHandler {
   /** Responds with an error and closes the connection, because the rest of the input can't be parsed. */
   private void reject(ChannelHandlerContext ctx, HttpResponseStatus status) {
     isClosing = true;
+    if (current != null) {
+      var unused = ctx.close(); // The response may have begun.
+      return;
+    }
     DefaultFullHttpResponse response =
         new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.EMPTY_BUFFER);
     response
@@ -324,6 +418,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private void onResponseSent(ChannelHandlerContext ctx) {
     current = null;
+    releaseBody(); // The rest of a stream of requests is discarded.
     memory.set(0);
     if (isClosing) {
       var unused = ctx.close();
@@ -335,7 +430,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private void receiveQueued(ChannelHandlerContext ctx) {
-    while (current == null && !awaitsMemory && !isClosing && !queued.isEmpty()) {
+    while (!isPaused() && !isClosing && !queued.isEmpty()) {
       receive(ctx, queued.remove());
     }
     if (queued.isEmpty()) {
@@ -346,11 +441,24 @@ public final class HttpConnection extends ChannelDuplexHandler {
   /** Closes idle connections, and connections on which the client doesn't read the response. */
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
-    if (!(event instanceof IdleStateEvent)) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      onInputShutdown(ctx);
+    } else if (!(event instanceof IdleStateEvent)) {
       super.userEventTriggered(ctx, event);
     } else if ((current == null && !awaitsMemory) || hasUnsentOutput(ctx)) {
       // An open stream may be silent indefinitely, as long as there is nothing to send.
       var unused = ctx.close();
+    }
+  }
+
+  /** The client may wait for its page, or may be gone. Long work is cancelled, but a response is still sent. */
+  private void onInputShutdown(ChannelHandlerContext ctx) {
+    isClosing = true;
+    if (current == null) {
+      var unused = ctx.close();
+    } else {
+      startRequestTimeout(ctx);
+      current.onDisconnect();
     }
   }
 

@@ -26,7 +26,6 @@ import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolConfig;
 import io.netty.handler.codec.http.websocketx.WebSocketServerProtocolHandler;
@@ -60,18 +59,36 @@ public final class HttpExchange {
   /** The origin whose pages may read the response; set before other threads receive the exchange. */
   private @Nullable String allowedOrigin;
 
+  /** Accessed only by the event loop. */
+  private @Nullable BodyReader bodyReader;
+
+  /** Receives a stream of requests while the body is open. Called on the event loop. */
+  interface BodyReader {
+    /**
+     * Accepts complete JSON objects, or the rest of the body. The connection delivers nothing more until the returned
+     * future completes, which it must also do if the response has ended.
+     */
+    CompletableFuture<Void> onPart(byte[] json, boolean isLast);
+
+    /** Reports that an object exceeds the limit. No part follows. */
+    void onTooLarge(int bytesMax);
+  }
+
   /** Throws an {@link IllegalArgumentException} if the request target is invalid. */
   HttpExchange(Channel channel, HttpRequest head, byte[] body) {
-    QueryStringDecoder target = new QueryStringDecoder(head.uri());
     this.channel = channel;
     this.head = head;
-    this.path = target.path();
-    this.parameters = target.parameters();
+    this.path = RequestTarget.path(head.uri());
+    this.parameters = RequestTarget.parameters(head.uri());
     this.body = body;
   }
 
   public HttpMethod method() {
     return head.method();
+  }
+
+  boolean isGetOrHead() {
+    return HttpMethod.GET.equals(method()) || HttpMethod.HEAD.equals(method());
   }
 
   /** Returns the path and query as the client has sent them. */
@@ -100,9 +117,18 @@ public final class HttpExchange {
         : client instanceof DomainSocketAddress || client instanceof UnixDomainSocketAddress;
   }
 
-  /** Returns the body, which the caller must not change. */
+  /** Returns the body, which the caller must not change. Empty if the body is a stream of requests. */
   public byte[] body() {
     return body;
+  }
+
+  /** Sets the reader of a stream of requests. The body is discarded unless the handler does so before it returns. */
+  void setBodyReader(@Nullable BodyReader reader) {
+    bodyReader = reader;
+  }
+
+  @Nullable BodyReader bodyReader() {
+    return bodyReader;
   }
 
   /** Whether the client has presented a certificate. Browsers do so for every page that sends a request. */
@@ -123,7 +149,7 @@ public final class HttpExchange {
     return channel.pipeline().get(SslHandler.class) != null;
   }
 
-  /** Completes on the event loop if the connection closes before the response is complete; otherwise never. */
+  /** Completes on the event loop if the connection or its input closes before the response is complete. */
   public CompletableFuture<Void> clientDisconnected() {
     return clientDisconnected;
   }
@@ -144,6 +170,10 @@ public final class HttpExchange {
 
   private void addHeaders(HttpHeaders headers) {
     headers.add(extraHeaders);
+    if (!head.protocolVersion().isKeepAliveDefault() && HttpUtil.isKeepAlive(head)) {
+      // Without this confirmation, an HTTP/1.0 client waits for the connection to close.
+      headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
+    }
     String origin = allowedOrigin;
     if (origin != null) {
       headers
@@ -165,7 +195,7 @@ public final class HttpExchange {
     response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, reply.body().readableBytes());
     addHeaders(response.headers());
     if (HttpResponseStatus.METHOD_NOT_ALLOWED.equals(reply.status())) {
-      response.headers().set(HttpHeaderNames.ALLOW, HttpMethod.GET);
+      response.headers().set(HttpHeaderNames.ALLOW, "GET, HEAD");
     }
     channel.writeAndFlush(response).addListener(sent -> onEnd.run());
   }

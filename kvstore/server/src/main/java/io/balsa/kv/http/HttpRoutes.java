@@ -1,6 +1,5 @@
 package io.balsa.kv.http;
 
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,13 +14,13 @@ public final class HttpRoutes implements HttpHandler {
   private final Map<String, HttpHandler> folders = new TreeMap<>();
   private HttpHandler api = HttpRoutes::notFound;
 
-  /** Adds an endpoint that supports only GET. */
+  /** Adds an endpoint that supports only GET and HEAD. */
   public HttpRoutes get(String path, HttpHandler handler) {
     pages.put(path, handler);
     return this;
   }
 
-  /** Adds a handler for GET requests to all paths that start with {@code folder}. */
+  /** Adds a handler for GET and HEAD requests to all paths that start with {@code folder}. */
   public HttpRoutes getBelow(String folder, HttpHandler handler) {
     folders.put(folder, handler);
     return this;
@@ -35,7 +34,7 @@ public final class HttpRoutes implements HttpHandler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    String target = withoutRepeatedSlashes(exchange.target());
+    String target = RequestTarget.normalize(exchange.target());
     if (!target.equals(exchange.target())) {
       exchange.redirect(target);
       return;
@@ -48,21 +47,12 @@ public final class HttpRoutes implements HttpHandler {
     HttpHandler page = find(path);
     if (page == null) {
       notFound(exchange);
-    } else if (!HttpMethod.GET.equals(exchange.method())) {
+    } else if (!exchange.isGetOrHead()) {
       exchange.respond(
           HttpReply.text(HttpResponseStatus.METHOD_NOT_ALLOWED, "Method Not Allowed\n"));
     } else {
       page.handle(exchange);
     }
-  }
-
-  /** Clients send repeated slashes if they append a path to a URL that ends with a slash. etcd redirects them, too. */
-  private static String withoutRepeatedSlashes(String target) {
-    int query = target.indexOf('?');
-    int end = query < 0 ? target.length() : query;
-    return target.startsWith("/") && target.lastIndexOf("//", end - 1) >= 0
-        ? target.substring(0, end).replaceAll("//+", "/") + target.substring(end)
-        : target;
   }
 
   private @Nullable HttpHandler find(String path) {

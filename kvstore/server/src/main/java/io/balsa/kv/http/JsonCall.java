@@ -8,6 +8,8 @@ import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.call.Connection;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.http.json.JsonBody;
+import io.balsa.kv.http.json.JsonResponses;
 import io.balsa.kv.model.WireMessage;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
@@ -48,6 +50,7 @@ abstract class JsonCall implements CallTransport {
   private @Nullable Message nextRequest;
   private @Nullable Object singleResponse;
   private int pulledRequests;
+  private boolean hasDelivered;
   private boolean isHalfClosed;
   private boolean isClosed;
 
@@ -68,6 +71,11 @@ abstract class JsonCall implements CallTransport {
 
   /** Called when no received request waits for the handler. */
   abstract void onInputConsumed();
+
+  /** Called for an invalid request that follows valid ones. By default, fails the call. */
+  void onInvalidLaterRequest(CallException invalid) {
+    throw invalid;
+  }
 
   /** Sends a response of a stream. The future completes when the socket has accepted it. */
   abstract CompletableFuture<Void> write(ByteBuf line);
@@ -97,6 +105,14 @@ abstract class JsonCall implements CallTransport {
     deliver();
   }
 
+  final boolean hasStarted() {
+    return listener != null;
+  }
+
+  final boolean isClosed() {
+    return isClosed;
+  }
+
   /** Accepts a sequence of JSON objects. A call with a single request ignores further ones. */
   final void receive(byte[] json) {
     if (!isHalfClosed && !isClosed) {
@@ -117,6 +133,7 @@ abstract class JsonCall implements CallTransport {
       }
       nextRequest = null;
       pulledRequests--;
+      hasDelivered = true;
       listener.onRequest(request);
       if (!rpc.has(Rpc.Trait.BIDI)) {
         halfClose();
@@ -129,7 +146,14 @@ abstract class JsonCall implements CallTransport {
       try {
         nextRequest = input.element().next().orElse(null);
       } catch (InvalidProtocolBufferException e) {
-        throw new CallException(Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        CallException invalid =
+            new CallException(Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        if (!hasDelivered) {
+          throw invalid;
+        }
+        input.clear();
+        onInvalidLaterRequest(invalid);
+        return;
       }
       if (nextRequest == null) {
         input.remove();
@@ -223,6 +247,7 @@ abstract class JsonCall implements CallTransport {
   /** Releases the call, and cancels it if it is still open. Idempotent. */
   void end() {
     isClosed = true;
+    input.clear();
     if (listener != null) {
       listener.onEnd();
     }

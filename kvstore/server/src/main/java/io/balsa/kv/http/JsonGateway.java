@@ -4,9 +4,11 @@ import io.balsa.kv.api.ApiServices;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.http.json.JsonResponses;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -35,6 +37,14 @@ public record JsonGateway(Dispatcher dispatcher, Executor threads, int messageBy
     return routes;
   }
 
+  /** Whether the body is a stream of requests, so that the call must start before the body ends. */
+  static boolean hasRequestStream(HttpRequest request) {
+    Route route = ROUTES.get(currentPath(RequestTarget.path(request.uri())));
+    return route != null
+        && route.rpc().has(Rpc.Trait.BIDI)
+        && HttpMethod.POST.equals(request.method());
+  }
+
   @Override
   public void handle(HttpExchange exchange) {
     Route route = ROUTES.get(currentPath(exchange.path()));
@@ -53,6 +63,7 @@ public record JsonGateway(Dispatcher dispatcher, Executor threads, int messageBy
     try {
       OptionalLong timeout = GatewayTimeout.nanos(exchange.headers());
       GatewayCall call = new GatewayCall(this, route, exchange);
+      exchange.setBodyReader(call);
       call.run(() -> call.open(timeout));
     } catch (CallException invalid) {
       reject(exchange, invalid.status());

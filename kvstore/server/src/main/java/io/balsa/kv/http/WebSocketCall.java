@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.http.json.JsonResponses;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call over a WebSocket. Each message of the client contains JSON requests, and each message to the client
- * contains one response. Unlike over plain HTTP/1.1, the client can send further requests while it receives responses.
+ * contains one response.
  */
 final class WebSocketCall extends JsonCall {
   /** The maximum size of a client's message. Such a message is so small that it needs no memory reservation. */

@@ -38,6 +38,7 @@ final class GatewayCallTest {
 
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final TestMember member = new TestMember(new MemoryBudget(10_000));
+  private final MemoryBudget requests = new MemoryBudget(1 << 20);
   private final SlowSocket socket = new SlowSocket();
   private final Snapshots snapshots = new Snapshots();
   private final Renewals renewals = new Renewals();
@@ -49,8 +50,7 @@ final class GatewayCallTest {
     member.handlers.bidi(Rpc.LEASE_KEEP_ALIVE, renewals::leaseKeepAlive);
     JsonGateway gateway = new JsonGateway(member.dispatcher, work::add, 1000);
     channel.pipeline().addFirst(socket);
-    HttpConnection.addTo(
-        channel.pipeline(), new HttpRoutes().api(gateway), 10_000, MemoryBudget.UNLIMITED);
+    HttpConnection.addTo(channel.pipeline(), new HttpRoutes().api(gateway), 100_000, requests);
   }
 
   @Test
@@ -156,6 +156,90 @@ final class GatewayCallTest {
   }
 
   @Test
+  void requestsAreAnsweredWhileBodyIsOpen() {
+    openRenewals();
+    assertThat(chunk("{\"ID\":1}{\"x\":\"}\\")).containsOnlyOnce("result");
+    assertThat(chunk("\"}\",\"ID\":2}\n")).containsOnlyOnce("result");
+    pass(1000);
+    assertThat(chunk("{\"ID\":3}")).containsOnlyOnce("result");
+    assertThat(chunk("")).isEqualTo("0\r\n\r\n");
+    assertThat(renewals.received).containsExactly(1L, 2L, 3L);
+    assertThat(post("/v3/maintenance/status", "{}", "")).startsWith("HTTP/1.1 200 ");
+  }
+
+  @Test
+  void openBodyIsNotReadWhileRequestsWait() {
+    renewals.holdBack = true;
+    openRenewals();
+    chunk("{}{}");
+    chunk("{}");
+    assertThat(channel.config().isAutoRead()).isFalse();
+    renewals.holdBack = false;
+    renewals.answerAll();
+    runAll();
+    assertThat(renewals.received).hasSize(3);
+    assertThat(channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void limitsApplyToEachRequestOfOpenBody() {
+    openRenewals();
+    for (int i = 0; i < 3; i++) {
+      chunk("{" + " ".repeat(90_000));
+      assertThat(requests.used()).isPositive();
+      assertThat(chunk("}")).contains("result");
+      assertThat(requests.used()).isZero();
+    }
+    assertThat(chunk("{" + " ".repeat(100_000))).contains("{\"error\":{\"code\":8,");
+    assertThat(requests.used()).isZero();
+  }
+
+  @Test
+  void incompleteRequestOfOpenBodyTimesOut() {
+    openRenewals();
+    chunk("{");
+    pass(100);
+    chunk(" ");
+    pass(21);
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void bodyIsDiscardedAfterResponse() {
+    openRenewals();
+    assertThat(chunk("{\"ID\":true}{")).startsWith("HTTP/1.1 400 ");
+    assertThat(chunk("}{}") + chunk("")).isEmpty();
+    assertThat(post("/v3/maintenance/status", "{}", "")).startsWith("HTTP/1.1 200 ");
+    assertThat(renewals.received).isEmpty();
+  }
+
+  @Test
+  void invalidChunkClosesStreamWithoutSecondResponse() {
+    openRenewals();
+    chunk("{}");
+    assertThat(say("no size\r\n")).isEmpty();
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void watchContinuesAfterInvalidRequest() {
+    List<Call> calls = new ArrayList<>();
+    member.handlers.bidi(
+        Rpc.WATCH,
+        call -> {
+          call.receive(request -> calls.add(call), () -> {});
+          call.pull(10);
+        });
+    post("/v3/watch", "{}}{}", "");
+    assertThat(calls).extracting(Call::isClosed).containsExactly(false);
+  }
+
+  @Test
+  void invalidSingleRequestOfStreamHasPlainError() {
+    assertThat(post("/v3/maintenance/snapshot", "{", "")).contains("\r\n\r\n{\"code\":3,");
+  }
+
+  @Test
   void authorizationBecomesTokenAndMetadataIsForwarded() {
     post("/v3/maintenance/status", "{}", "Authorization: Bearer abc.1\r\n");
     assertThat(snapshots.seen).isEqualTo("abc.1");
@@ -220,6 +304,26 @@ final class GatewayCallTest {
       assertThat(post("/v3/auth/user/get", "{\"name\":\"" + name + "\"}", ""))
           .startsWith(bytes <= 1000 ? "HTTP/1.1 501 " : "HTTP/1.1 429 ");
     }
+  }
+
+  private void openRenewals() {
+    channel.freezeTime();
+    say("POST /v3/lease/keepalive HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
+  }
+
+  private String chunk(String text) {
+    return say(Integer.toHexString(text.length()) + "\r\n" + text + "\r\n");
+  }
+
+  private String say(String text) {
+    channel.writeInbound(Unpooled.copiedBuffer(text, StandardCharsets.US_ASCII));
+    runAll();
+    return read();
+  }
+
+  private void pass(int seconds) {
+    channel.advanceTimeBy(seconds, TimeUnit.SECONDS);
+    channel.runPendingTasks();
   }
 
   private void send(String path, String body, String headers) {

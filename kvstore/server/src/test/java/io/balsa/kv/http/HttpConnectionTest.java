@@ -8,6 +8,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a connection with an embedded channel. */
 final class HttpConnectionTest {
@@ -41,7 +44,10 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void pagesSupportOnlyGet() {
+  void pagesSupportOnlyGetAndHead() {
+    assertThat(say("HEAD /hello HTTP/1.1\r\n\r\n"))
+        .startsWith("HTTP/1.1 200 OK")
+        .endsWith("content-length: 3\r\n\r\n");
     assertThat(say("GET /hello?x=y HTTP/1.1\r\n\r\n"))
         .startsWith("HTTP/1.1 200 OK")
         .endsWith("hi\n");
@@ -61,6 +67,50 @@ final class HttpConnectionTest {
     assertThat(exchanges).isEmpty();
     assertThat(say("GET /hello?x=//y HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 200 OK");
     assertThat(say("GET /%2Fhello HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 404 ");
+  }
+
+  @Test
+  void dotSegmentsAreRedirectedWithinThisServer() {
+    assertThat(say("GET /../a/.././hello HTTP/1.1\r\n\r\n")).contains("location: /hello\r\n");
+    assertThat(say("GET /./\\host/ HTTP/1.1\r\n\r\n")).contains("location: /%5Chost/\r\n");
+  }
+
+  @Test
+  void absoluteUrlReplacesHostHeader() {
+    say("POST HTTP://user@a:1/v3/x?y=z HTTP/1.1\r\nhost: b\r\n\r\n");
+    assertThat(exchanges.get(0).target()).isEqualTo("/v3/x?y=z");
+    assertThat(exchanges.get(0).headers().getAll("host")).containsExactly("a:1");
+  }
+
+  @Test
+  void handWrittenRequestsAreAnswered() {
+    assertThat(say("GET /hello HTTP/1.1\nhost: h\n\n")).endsWith("hi\n");
+    assertThat(say("GET /hello?" + "%".repeat(5000) + " HTTP/1.1\r\n\r\n")).endsWith("hi\n");
+    assertThat(say("GET /hello HTTP/1.1\r\n" + "content-length: 0\r\n".repeat(2) + "\r\n"))
+        .endsWith("hi\n");
+    assertThat(say("GET /hello HTTP/1.0\r\nconnection: keep-alive\r\n\r\n"))
+        .contains("connection: keep-alive");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "transfer-encoding: chunked\r\n\r\n1\nx\r\n0\r\n\r\n",
+        "transfer-encoding: chunked\r\n\r\n1\r\nx\n0\r\n\r\n",
+        "transfer-encoding: chunked\r\ncontent-length: 5\r\n\r\n0\r\n\r\n",
+        "content-length: 0\r\ncontent-length: 1\r\n\r\nx"
+      })
+  void ambiguousBodyIsRejected(String rest) {
+    assertThat(say("POST /v3/x HTTP/1.1\r\n" + rest)).startsWith("HTTP/1.1 400 ");
+  }
+
+  @Test
+  void pageIsSentAfterClientHasClosedItsOutput() {
+    say("GET /v3/x HTTP/1.1\r\n\r\n");
+    channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+    exchanges.get(0).respond(HttpReply.text(HttpResponseStatus.OK, "late"));
+    assertThat(heard()).endsWith("late");
+    assertThat(channel.isOpen()).isFalse();
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.balsa.kv.call.Connection;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.http.ClientCertificate;
+import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
 import io.grpc.Attributes;
@@ -54,7 +55,11 @@ final class GrpcCall implements CallTransport {
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(Q request) {
-        events.onRequest((Message) request);
+        if (request instanceof CallException malformed) {
+          events.fail(malformed);
+        } else {
+          events.onRequest((Message) request);
+        }
       }
 
       @Override

@@ -46,11 +46,11 @@ public final class GrpcServices {
     return withMethods(service, methods);
   }
 
-  private static <Q, R> ServerMethodDefinition<Q, Object> bind(
-      MethodDescriptor<Q, R> method, Rpc rpc, Dispatcher dispatcher) {
+  private static <R> ServerMethodDefinition<Object, Object> bind(
+      MethodDescriptor<?, R> method, Rpc rpc, Dispatcher dispatcher) {
     WireMarshaller<R> responses = new WireMarshaller<>(method.getResponseMarshaller());
     return ServerMethodDefinition.create(
-        method.toBuilder(method.getRequestMarshaller(), responses).build(),
+        method.toBuilder(new RequestMarshaller(method.getRequestMarshaller()), responses).build(),
         (call, headers) -> GrpcCall.start(dispatcher, rpc, call, headers));
   }
 

@@ -1,11 +1,19 @@
 package io.balsa.kv.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.call.TestMember;
+import io.balsa.kv.proto.KVGrpc;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.rpc.MemoryBudget;
+import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +36,22 @@ final class GrpcServicesTest {
         .allMatch(code -> Code.of(code.value()).name().equals(code.name()));
     assertThat(Code.values())
         .allMatch(code -> Status.Code.valueOf(code.name()).value() == code.number());
+  }
+
+  @Test
+  void malformedRequestFailsWithEtcdsCode() {
+    // The key of a put has the same field number as the name of a user, which must be UTF-8.
+    var method =
+        KVGrpc.getPutMethod().toBuilder().setFullMethodName(Rpc.USER_GET.fullName()).build();
+    PutRequest request = PutRequest.newBuilder().setKey(ByteString.fromHex("ff")).build();
+    TestMember member = new TestMember(MemoryBudget.UNLIMITED);
+    try (InProcessChannel server = new InProcessChannel(member.dispatcher, Runnable::run)) {
+      assertThatThrownBy(
+              () ->
+                  ClientCalls.blockingUnaryCall(
+                      server.open().orElseThrow(), method, CallOptions.DEFAULT, request))
+          .hasMessageStartingWith("INTERNAL: grpc: error unmarshalling request: ");
+    }
   }
 
   private static MethodType type(Rpc rpc) {

@@ -1,4 +1,4 @@
-package io.balsa.kv.http;
+package io.balsa.kv.http.json;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.StringValue;
@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
  * Formats responses and errors as JSON: protobuf's standard mapping with etcd's field names and without unset fields.
  * Stateless. The caller releases the returned buffers.
  */
-final class JsonResponses {
+public final class JsonResponses {
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
 
@@ -26,12 +26,12 @@ final class JsonResponses {
 
   private JsonResponses() {}
 
-  static ByteBuf single(Message response, ByteBufAllocator alloc) {
+  public static ByteBuf single(Message response, ByteBufAllocator alloc) {
     return print(alloc, sizeOf(response), out -> PRINTER.appendTo(response, out));
   }
 
   /** Formats one response of a stream as an object on its own line. */
-  static ByteBuf ofStream(Message response, ByteBufAllocator alloc) {
+  public static ByteBuf ofStream(Message response, ByteBufAllocator alloc) {
     return print(
         alloc,
         sizeOf(response),
@@ -43,7 +43,7 @@ final class JsonResponses {
   }
 
   /** Formats the error of a call with a single response. */
-  static ByteBuf failure(CallStatus status, ByteBufAllocator alloc) {
+  public static ByteBuf failure(CallStatus status, ByteBufAllocator alloc) {
     return print(
         alloc,
         ERROR_BYTES,
@@ -55,7 +55,7 @@ final class JsonResponses {
   }
 
   /** Formats the error that ends a stream. This error is the last line of the response. */
-  static ByteBuf failureOfStream(CallStatus status, ByteBufAllocator alloc) {
+  public static ByteBuf failureOfStream(CallStatus status, ByteBufAllocator alloc) {
     return print(
         alloc,
         ERROR_BYTES,
@@ -72,7 +72,7 @@ final class JsonResponses {
     PRINTER.appendTo(StringValue.of(status.text()), out);
   }
 
-  static HttpResponseStatus httpStatus(CallStatus status) {
+  public static HttpResponseStatus httpStatus(CallStatus status) {
     return switch (status.code()) {
       case OK -> HttpResponseStatus.OK;
       case CANCELLED -> HttpResponseStatus.valueOf(499, "Client Closed Request");

@@ -1,0 +1,76 @@
+package io.balsa.kv.http.json;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/**
+ * Parses a sequence of JSON objects. Each object is one gRPC request and is parsed only when it is needed, to limit
+ * memory use. Used by one thread at a time.
+ */
+public final class JsonBody {
+  private static final String WHITESPACE = " \t\r\n";
+
+  private final byte[] body;
+  private final Message prototype;
+  private int position;
+
+  public JsonBody(byte[] body, Message prototype) {
+    this.body = body;
+    this.prototype = prototype;
+  }
+
+  /**
+   * Returns the next request, or nothing at the end of the body.
+   *
+   * @throws InvalidProtocolBufferException with a message for the client
+   */
+  public Optional<Message> next() throws InvalidProtocolBufferException {
+    while (position < body.length && WHITESPACE.indexOf(body[position]) >= 0) {
+      position++;
+    }
+    if (position == body.length) {
+      return Optional.empty();
+    }
+    if (body[position] != '{') {
+      throw invalid("a request must begin with {");
+    }
+    try {
+      return Optional.of(RequestParser.parse(nextObject(), prototype));
+    } catch (CharacterCodingException e) {
+      throw invalid("a request must be encoded in UTF-8");
+    } catch (IOException e) {
+      throw invalid(firstLine(e));
+    }
+  }
+
+  /** Returns the next object, or the rest of the body if the object is incomplete. */
+  private Reader nextObject() {
+    int start = position;
+    JsonFramer framer = new JsonFramer();
+    boolean isComplete = false;
+    while (position < body.length && !isComplete) {
+      isComplete = framer.advance(body[position++]);
+    }
+    return new InputStreamReader(
+        new ByteArrayInputStream(body, start, position - start),
+        StandardCharsets.UTF_8.newDecoder());
+  }
+
+  private static InvalidProtocolBufferException invalid(String reason) {
+    return new InvalidProtocolBufferException("invalid JSON: " + reason);
+  }
+
+  /** Returns the message without the advice that Gson adds for programmers. */
+  private static String firstLine(Exception failure) {
+    String line = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+    return line.replaceFirst(
+        "^Use JsonReader\\S* to accept malformed JSON", "unexpected character");
+  }
+}

@@ -1,0 +1,219 @@
+package io.balsa.kv.http.json;
+
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.gson.stream.MalformedJsonException;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.GenericDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.Reader;
+import java.math.BigDecimal;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one request by protobuf's JSON mapping, as strictly as etcd. Ignores unknown fields and unknown names of enum
+ * values. Supports the field types that requests have.
+ *
+ * <p>Protobuf's own parser converts values of the wrong type: it decodes the number 1234 as base64, for example.
+ */
+final class RequestParser {
+  /** Protobuf's limit for nested messages, which also applies to gRPC. */
+  private static final int DEPTH_MAX = 100;
+
+  /** A JSON number. The lengths are limited, because the conversion takes more than linear time. */
+  private static final Pattern NUMBER =
+      Pattern.compile("-?(0|[1-9][0-9]{0,99})(\\.[0-9]{1,99})?([eE][+-]?[0-9]{1,9})?");
+
+  private static final Range INT32 = new Range(Integer.MIN_VALUE, Integer.MAX_VALUE);
+  private static final Range INT64 = new Range(Long.MIN_VALUE, Long.MAX_VALUE);
+  private static final Range UINT64 = new Range(0, -1L);
+
+  private record Range(BigDecimal min, BigDecimal max) {
+    Range(long min, long unsignedMax) {
+      this(BigDecimal.valueOf(min), new BigDecimal(Long.toUnsignedString(unsignedMax)));
+    }
+
+    boolean hasInteger(BigDecimal number) {
+      return number.scale() <= 0 && min.compareTo(number) <= 0 && number.compareTo(max) <= 0;
+    }
+  }
+
+  private final JsonReader json;
+  private int depth;
+
+  private RequestParser(Reader text) {
+    json = new JsonReader(text);
+    json.setStrictness(Strictness.STRICT);
+  }
+
+  static Message parse(Reader text, Message prototype) throws IOException {
+    return new RequestParser(text).message(prototype.newBuilderForType());
+  }
+
+  private Message message(Message.Builder message) throws IOException {
+    expect(JsonToken.BEGIN_OBJECT, "must be an object");
+    if (depth++ > DEPTH_MAX) {
+      throw invalid("is nested too deeply");
+    }
+    Set<GenericDescriptor> seen = new HashSet<>();
+    json.beginObject();
+    while (json.hasNext()) {
+      FieldDescriptor field = find(message.getDescriptorForType(), unicode(json.nextName()));
+      if (field != null && !seen.add(field)) {
+        throw invalid("is a duplicate field");
+      }
+      if (field == null || json.peek() == JsonToken.NULL) {
+        skip();
+        continue;
+      }
+      OneofDescriptor alternatives = field.getContainingOneof();
+      if (alternatives != null && !seen.add(alternatives)) {
+        throw invalid("conflicts with another field of " + alternatives.getName());
+      }
+      read(message, field);
+    }
+    json.endObject();
+    depth--;
+    return message.build();
+  }
+
+  private static @Nullable FieldDescriptor find(Descriptor type, String name) {
+    for (FieldDescriptor field : type.getFields()) {
+      if (field.getName().equals(name) || field.getJsonName().equals(name)) {
+        return field;
+      }
+    }
+    return null;
+  }
+
+  private void read(Message.Builder message, FieldDescriptor field) throws IOException {
+    if (!field.isRepeated()) {
+      Object value = value(message, field);
+      if (value != null) {
+        message.setField(field, value);
+      }
+      return;
+    }
+    expect(JsonToken.BEGIN_ARRAY, "must be an array");
+    json.beginArray();
+    while (json.hasNext()) {
+      Object value = value(message, field);
+      if (value != null) {
+        message.addRepeatedField(field, value);
+      }
+    }
+    json.endArray();
+  }
+
+  /** Returns null for a value that is ignored. */
+  private @Nullable Object value(Message.Builder parent, FieldDescriptor field) throws IOException {
+    return switch (field.getType()) {
+      case MESSAGE -> message(parent.newBuilderForField(field));
+      case BYTES -> bytes();
+      case INT64 -> integer(INT64);
+      case UINT64 -> integer(UINT64);
+      case ENUM -> enumValue(field.getEnumType());
+      case STRING -> {
+        expect(JsonToken.STRING, "must be a string");
+        yield unicode(json.nextString());
+      }
+      case BOOL -> {
+        expect(JsonToken.BOOLEAN, "must be true or false, without quotes");
+        yield json.nextBoolean();
+      }
+      default -> throw new UnsupportedOperationException("the type of " + field.getFullName());
+    };
+  }
+
+  private @Nullable EnumValueDescriptor enumValue(EnumDescriptor type) throws IOException {
+    if (json.peek() == JsonToken.STRING) {
+      return type.findValueByName(unicode(json.nextString()));
+    }
+    expect(JsonToken.NUMBER, "must be a name or a number");
+    return type.findValueByNumberCreatingIfUnknown((int) integer(INT32));
+  }
+
+  /** Accepts every notation of a whole number, with or without quotes. */
+  private long integer(Range range) throws IOException {
+    JsonToken token = json.peek();
+    String text = token == JsonToken.NUMBER || token == JsonToken.STRING ? json.nextString() : "";
+    if (NUMBER.matcher(text).matches()) {
+      BigDecimal number = new BigDecimal(text).stripTrailingZeros();
+      if (range.hasInteger(number)) {
+        return number.longValue();
+      }
+    }
+    throw invalid("must be an integer from " + range.min() + " to " + range.max());
+  }
+
+  /** Accepts both alphabets, and line breaks. As in etcd, the length with the line breaks decides about padding. */
+  private ByteString bytes() throws IOException {
+    String rule = "must be a string in base64";
+    expect(JsonToken.STRING, rule);
+    String text = json.nextString();
+    String digits = text.replace("\r", "").replace("\n", "");
+    if (text.length() % 4 == 0 ? digits.length() % 4 != 0 : digits.endsWith("=")) {
+      throw invalid(rule + ", with complete padding and without line breaks");
+    }
+    boolean isUrlSafe = digits.contains("-") || digits.contains("_");
+    try {
+      return UnsafeByteOperations.unsafeWrap(
+          (isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(digits));
+    } catch (IllegalArgumentException e) {
+      throw invalid(rule);
+    }
+  }
+
+  /** Skips a value. Unlike {@link JsonReader#skipValue}, validates its strings. The reader limits the depth. */
+  private void skip() throws IOException {
+    switch (json.peek()) {
+      case BEGIN_OBJECT -> {
+        json.beginObject();
+        while (json.hasNext()) {
+          unicode(json.nextName());
+          skip();
+        }
+        json.endObject();
+      }
+      case BEGIN_ARRAY -> {
+        json.beginArray();
+        while (json.hasNext()) {
+          skip();
+        }
+        json.endArray();
+      }
+      case STRING -> unicode(json.nextString());
+      default -> json.skipValue();
+    }
+  }
+
+  /** Rejects unpaired surrogates, which protobuf would replace with question marks. */
+  private String unicode(String text) throws IOException {
+    if (text.codePoints().anyMatch(point -> Character.getType(point) == Character.SURROGATE)) {
+      throw invalid("contains an unpaired surrogate");
+    }
+    return text;
+  }
+
+  private void expect(JsonToken token, String rule) throws IOException {
+    if (json.peek() != token) {
+      throw new MalformedJsonException(json.getPath() + " " + rule);
+    }
+  }
+
+  private IOException invalid(String reason) {
+    return new MalformedJsonException(json.getPreviousPath() + " " + reason);
+  }
+}
