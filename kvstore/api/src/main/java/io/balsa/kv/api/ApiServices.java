@@ -41,13 +41,17 @@ public final class ApiServices {
    * @param fullName such as {@code etcdserverpb.KV/Range}
    * @throws java.util.NoSuchElementException if there is no such method
    */
+  public static MethodDescriptor<?, ?> method(String fullName) {
+    return ALL.stream()
+        .flatMap(service -> service.getMethods().stream())
+        .filter(declared -> declared.getFullMethodName().equals(fullName))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Returns the empty messages of a {@linkplain #method method}. */
   public static Prototypes prototypes(String fullName) {
-    MethodDescriptor<?, ?> method =
-        ALL.stream()
-            .flatMap(service -> service.getMethods().stream())
-            .filter(declared -> declared.getFullMethodName().equals(fullName))
-            .findFirst()
-            .orElseThrow();
+    MethodDescriptor<?, ?> method = method(fullName);
     return new Prototypes(
         prototype(method.getRequestMarshaller()), prototype(method.getResponseMarshaller()));
   }

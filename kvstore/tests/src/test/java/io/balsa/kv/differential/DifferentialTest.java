@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(3600)
 final class DifferentialTest {
   private static final int OPERATIONS = Integer.getInteger("differential.operations", 1500);
+  private static final int JSON_OPERATIONS = Integer.getInteger("differential.operations", 300);
   private static final int DIFFERENCES_MAX = 5;
   private static final long SEED =
       Long.getLong("differential.seed", ThreadLocalRandom.current().nextLong(1_000_000));
@@ -29,13 +31,23 @@ final class DifferentialTest {
   @TempDir private Path dir;
 
   @Test
-  void randomOperationsReturnSameResponses() throws Exception {
+  void randomOperationsReturnSameResponses() {
+    compareServers(GrpcTransport::new, RandomOperations.random(SEED, OPERATIONS));
+  }
+
+  @Test
+  void randomJsonRequestsReturnSameResponses() {
+    compareServers(JsonTransport::new, RandomJsonOperations.random(SEED, JSON_OPERATIONS));
+  }
+
+  private void compareServers(IntFunction<Transport> transport, List<Operation> operations) {
     try (Cluster etcd = TestClusters.recentEtcd(dir.resolve("etcd"));
         Cluster balsa = TestClusters.balsaProcess(dir.resolve("balsa"));
-        ServerPair pair = new ServerPair(etcd, balsa)) {
+        ServerPair pair = new ServerPair(etcd, balsa, transport)) {
       System.out.printf(
-          "differential: -Ddifferential.operations=%d -Ddifferential.seed=%d%n", OPERATIONS, SEED);
-      List<String> differences = compare(pair, RandomOperations.random(SEED, OPERATIONS));
+          "differential: -Ddifferential.operations=%d -Ddifferential.seed=%d%n",
+          operations.size(), SEED);
+      List<String> differences = compare(pair, operations);
       pair.coverage()
           .forEach((what, times) -> System.out.printf("differential: %6d × %s%n", times, what));
       System.out.println("differential: known differences:");

@@ -1,8 +1,10 @@
 package io.balsa.kv.differential;
 
+import io.balsa.kv.call.Rpc;
 import io.grpc.Status;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The intended differences from etcd 3.7, each with a narrow matcher and a reason. */
 enum KnownDifference {
@@ -24,6 +26,24 @@ enum KnownDifference {
               && etcd.text().startsWith("grpc: received message larger than max (")
               && balsa.text().startsWith("gRPC message exceeds maximum size ")),
 
+  /** The code, the HTTP status and the form of the error are the same. */
+  INVALID_JSON_TEXT(
+      "the error for invalid JSON has another text",
+      (operation, etcd, balsa) ->
+          isInvalidJson(operation, balsa)
+              && etcd.code() == balsa.code()
+              && etcd.text().matches("(?s)(proto:|invalid character|unexpected EOF).*")
+              && Stream.of(etcd, balsa)
+                  .allMatch(error -> error.text().endsWith("(HTTP 400 [code, message])"))),
+
+  /** A client must not take a lost renewal for a success. */
+  INVALID_JSON_RENEWAL(
+      "a renewal in invalid JSON fails with status 400; etcd responds with status 200 and an empty body",
+      (operation, etcd, balsa) ->
+          operation.call() == Rpc.LEASE_KEEP_ALIVE
+              && isInvalidJson(operation, balsa)
+              && etcd.text().equals(JsonTransport.EMPTY_RESPONSE)),
+
   /** Counted by {@link ServerPair}, which then opens new streams, because etcd's next ids would differ. */
   WATCH_ID_AFTER_COMPACTION(
       "the id of a watch that was cancelled by compaction can be reused, as after any other cancellation; in etcd it stays in use"
@@ -42,6 +62,12 @@ enum KnownDifference {
   KnownDifference(String reason, Matcher matcher) {
     this.reason = reason;
     this.matcher = matcher;
+  }
+
+  private static boolean isInvalidJson(Operation operation, CallResult balsa) {
+    return operation.spelling().fault() != Spelling.Fault.NONE
+        && balsa.code() == Status.Code.INVALID_ARGUMENT
+        && balsa.text().startsWith("invalid JSON: ");
   }
 
   String reason() {

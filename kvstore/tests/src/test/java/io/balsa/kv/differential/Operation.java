@@ -2,6 +2,8 @@ package io.balsa.kv.differential;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.balsa.kv.call.Rpc;
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
@@ -9,20 +11,40 @@ import java.util.regex.Pattern;
  *
  * @param stream the index of the client's watch stream; 0 for other calls
  */
-record Operation(CallType call, Message request, int stream) {
+record Operation(Rpc call, Message request, int stream, Spelling spelling) {
   private static final int TEXT_MAX = 4000;
 
   private static final Pattern MANY_ZEROS = Pattern.compile("(\\\\000){20,}+");
 
-  Operation(CallType call, Message request) {
+  Operation(Rpc call, Message request) {
     this(call, request, 0);
+  }
+
+  Operation(Rpc call, Message request, int stream) {
+    this(call, request, stream, Spelling.DEFAULT);
+  }
+
+  Operation withRequest(Message other) {
+    return new Operation(call, other, stream, spelling);
+  }
+
+  Operation withSpelling(Spelling other) {
+    return new Operation(call, request, stream, other);
+  }
+
+  byte[] json() {
+    return RandomJson.write(request, spelling);
   }
 
   /** Returns the call and its request in protobuf's text format, with readable symbols. */
   @Override
   public String toString() {
-    String where = call == CallType.WATCH ? " on stream " + stream : "";
-    return call + where + " {" + text(request) + "}";
+    String where = call == Rpc.WATCH ? " on stream " + stream : "";
+    String json =
+        spelling.equals(Spelling.DEFAULT)
+            ? ""
+            : " as " + shorten(new String(json(), StandardCharsets.ISO_8859_1));
+    return call + where + " {" + text(request) + "}" + json;
   }
 
   static String text(Message message) {
@@ -32,6 +54,10 @@ record Operation(CallType call, Message request, int stream) {
                 Symbols.withNames(
                     TextFormat.printer().emittingSingleLine(true).printToString(message)))
             .replaceAll("…");
+    return shorten(text);
+  }
+
+  private static String shorten(String text) {
     return text.length() <= TEXT_MAX
         ? text
         : text.substring(0, TEXT_MAX) + "… (" + text.length() + " characters)";

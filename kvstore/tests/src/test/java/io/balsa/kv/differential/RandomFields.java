@@ -1,6 +1,7 @@
 package io.balsa.kv.differential;
 
 import com.google.protobuf.ByteString;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
@@ -51,6 +52,14 @@ final class RandomFields {
   int of(int first, int... others) {
     int i = random.nextInt(others.length + 1);
     return i == 0 ? first : others[i - 1];
+  }
+
+  <T> T of(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  void shuffle(List<?> list) {
+    Collections.shuffle(list, random);
   }
 
   /** Returns mostly one of a few keys, rarely an empty key or one of many. */

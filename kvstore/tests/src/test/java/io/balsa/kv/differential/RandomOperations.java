@@ -2,6 +2,7 @@ package io.balsa.kv.differential;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
@@ -50,34 +51,34 @@ final class RandomOperations {
   private List<Operation> next() {
     int kind = random.below(1000);
     if (kind < 250) {
-      return single(CallType.PUT, txns.put());
+      return single(Rpc.PUT, txns.put());
     } else if (kind < 500) {
-      return single(CallType.RANGE, txns.range());
+      return single(Rpc.RANGE, txns.range());
     } else if (kind < 600) {
-      return single(CallType.DELETE_RANGE, txns.deleteRange());
+      return single(Rpc.DELETE_RANGE, txns.deleteRange());
     } else if (kind < 800) {
-      return single(CallType.TXN, txns.txn());
+      return single(Rpc.TXN, txns.txn());
     } else if (kind < 825) {
-      return single(CallType.COMPACT, compaction());
+      return single(Rpc.COMPACT, compaction());
     } else if (kind < 928) {
       return lease();
     } else if (kind < 994) {
-      return List.of(new Operation(CallType.WATCH, watch(), random.below(Client.STREAMS)));
+      return List.of(new Operation(Rpc.WATCH, watch(), random.below(Client.STREAMS)));
     }
-    return random.oneIn(2) ? sortedReads() : single(CallType.PUT, largePut());
+    return random.oneIn(2) ? sortedReads() : single(Rpc.PUT, largePut());
   }
 
   /** Returns puts of many keys with equal attributes, followed by sorted reads. */
   private List<Operation> sortedReads() {
     List<Operation> operations = new ArrayList<>();
-    operations.addAll(single(CallType.TXN, txns.manyPuts()));
+    operations.addAll(single(Rpc.TXN, txns.manyPuts()));
     for (int i = 0; i < 4; i++) {
-      operations.addAll(single(CallType.RANGE, txns.sortedRange()));
+      operations.addAll(single(Rpc.RANGE, txns.sortedRange()));
     }
     return operations;
   }
 
-  private static List<Operation> single(CallType call, Message request) {
+  private static List<Operation> single(Rpc call, Message request) {
     return List.of(new Operation(call, request));
   }
 
@@ -104,23 +105,22 @@ final class RandomOperations {
 
   private List<Operation> lease() {
     return switch (random.below(12)) {
-      case 0, 1, 2 -> single(CallType.LEASE_GRANT, longLease());
+      case 0, 1, 2 -> single(Rpc.LEASE_GRANT, longLease());
       case 3 -> shortLease();
-      case 4 -> single(CallType.LEASE_GRANT, leaseWithInvalidTtl());
+      case 4 -> single(Rpc.LEASE_GRANT, leaseWithInvalidTtl());
       case 5, 6 ->
-          single(CallType.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(anyLease()).build());
+          single(Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(anyLease()).build());
       case 7, 8 ->
           single(
-              CallType.LEASE_KEEP_ALIVE,
-              LeaseKeepAliveRequest.newBuilder().setID(anyLease()).build());
+              Rpc.LEASE_KEEP_ALIVE, LeaseKeepAliveRequest.newBuilder().setID(anyLease()).build());
       case 9, 10 ->
           single(
-              CallType.LEASE_TIME_TO_LIVE,
+              Rpc.LEASE_TIME_TO_LIVE,
               LeaseTimeToLiveRequest.newBuilder()
                   .setID(anyLease())
                   .setKeys(random.oneIn(2))
                   .build());
-      default -> single(CallType.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance());
+      default -> single(Rpc.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance());
     };
   }
 
@@ -147,10 +147,10 @@ final class RandomOperations {
     long ttl = random.of(0, 1, 2, -1, -5, Long.MIN_VALUE);
     return List.of(
         new Operation(
-            CallType.LEASE_GRANT, LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()),
+            Rpc.LEASE_GRANT, LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()),
         new Operation(
-            CallType.LEASE_TIME_TO_LIVE, LeaseTimeToLiveRequest.newBuilder().setID(id).build()),
-        new Operation(CallType.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(id).build()));
+            Rpc.LEASE_TIME_TO_LIVE, LeaseTimeToLiveRequest.newBuilder().setID(id).build()),
+        new Operation(Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
 
   private long newLease() {

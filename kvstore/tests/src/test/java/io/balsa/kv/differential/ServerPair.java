@@ -3,6 +3,7 @@ package io.balsa.kv.differential;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.Event;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -62,9 +64,9 @@ final class ServerPair implements AutoCloseable {
 
   private Duration timeout = TIMEOUT;
 
-  ServerPair(Cluster etcd, Cluster balsa) {
-    this.etcd = new Client(etcd.member(0).clientPort(), signal);
-    this.balsa = new Client(balsa.member(0).clientPort(), signal);
+  ServerPair(Cluster etcd, Cluster balsa, IntFunction<Transport> transport) {
+    this.etcd = new Client(transport.apply(etcd.member(0).clientPort()), signal);
+    this.balsa = new Client(transport.apply(balsa.member(0).clientPort()), signal);
   }
 
   /** The number of equal responses by kind, as a measure of coverage. */
@@ -103,10 +105,10 @@ final class ServerPair implements AutoCloseable {
   }
 
   private Optional<Difference> step(int step, Operation operation) {
-    if (operation.call() == CallType.WATCH) {
+    if (operation.call() == Rpc.WATCH) {
       return watch(step, operation);
     }
-    if (operation.call() == CallType.COMPACT
+    if (operation.call() == Rpc.COMPACT
         && (hasPendingEvents || activeWatches.stream().anyMatch(watches -> !watches.isEmpty()))) {
       hasPendingEvents = true; // Watches must receive pending events before they are compacted.
       Optional<Difference> difference = compareStreams(step);
@@ -120,7 +122,7 @@ final class ServerPair implements AutoCloseable {
   private Optional<Difference> execute(int step, Operation operation) {
     CallResult etcdResponse = etcd.execute(operation, newest, compacted);
     CallResult balsaResponse = balsa.execute(operation, newest, compacted);
-    if (operation.call() == CallType.COMPACT && etcdResponse.isOk()) {
+    if (operation.call() == Rpc.COMPACT && etcdResponse.isOk()) {
       CompactionRequest resolved =
           (CompactionRequest) Symbols.resolve(operation.request(), newest, compacted, Map.of());
       compacted = resolved.getRevision();
@@ -147,7 +149,7 @@ final class ServerPair implements AutoCloseable {
 
   private static long revision(Message response) {
     FieldDescriptor header = response.getDescriptorForType().findFieldByName("header");
-    return ((ResponseHeader) response.getField(header)).getRevision();
+    return header == null ? 0 : ((ResponseHeader) response.getField(header)).getRevision();
   }
 
   // ---- watches ----
@@ -216,9 +218,8 @@ final class ServerPair implements AutoCloseable {
   }
 
   private void send(Operation operation) {
-    WatchRequest request = (WatchRequest) operation.request();
-    etcd.watch(operation.stream(), request, newest, compacted);
-    balsa.watch(operation.stream(), request, newest, compacted);
+    etcd.watch(operation, newest, compacted);
+    balsa.watch(operation, newest, compacted);
   }
 
   /** etcd ignores the request if the stream has no watch, or one with a future start revision. */
@@ -264,7 +265,7 @@ final class ServerPair implements AutoCloseable {
    * its stream have received theirs. All streams are probed together, because etcd sends past events only every 100 ms.
    */
   private Optional<Difference> probe(int step) {
-    execute(step, new Operation(CallType.PUT, PutRequest.newBuilder().setKey(PROBE_KEY).build()))
+    execute(step, new Operation(Rpc.PUT, PutRequest.newBuilder().setKey(PROBE_KEY).build()))
         .ifPresent(
             difference -> {
               throw new AssertionError("different responses to a simple put: " + difference);
@@ -278,7 +279,9 @@ final class ServerPair implements AutoCloseable {
                     .setStartRevision(newest)
                     .setWatchId(id))
             .build();
-    forEachStream((client, stream) -> client.watch(stream, probe, newest, compacted));
+    forEachStream(
+        (client, stream) ->
+            client.watch(new Operation(Rpc.WATCH, probe, stream), newest, compacted));
     Optional<Difference> difference =
         await(
             step,
@@ -396,22 +399,21 @@ final class ServerPair implements AutoCloseable {
   /** Empties both stores and levels their revisions, so that earlier differences have no effect. */
   void reset() {
     openStreams();
-    Operation list = new Operation(CallType.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance());
+    Operation list = new Operation(Rpc.LEASE_LEASES, LeaseLeasesRequest.getDefaultInstance());
     for (Client client : List.of(etcd, balsa)) {
       LeaseLeasesResponse leases =
           (LeaseLeasesResponse) client.execute(list, newest, compacted).body();
       for (LeaseStatus lease : leases.getLeasesList()) {
         client.execute(
             new Operation(
-                CallType.LEASE_REVOKE,
-                LeaseRevokeRequest.newBuilder().setID(lease.getID()).build()),
+                Rpc.LEASE_REVOKE, LeaseRevokeRequest.newBuilder().setID(lease.getID()).build()),
             newest,
             compacted);
       }
     }
     Operation delete =
         new Operation(
-            CallType.DELETE_RANGE,
+            Rpc.DELETE_RANGE,
             DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build());
     for (Client client : List.of(etcd, balsa)) {
       newest = Math.max(newest, revision(client.execute(delete, newest, compacted).body()));
@@ -419,13 +421,11 @@ final class ServerPair implements AutoCloseable {
     // The revisions may differ: put until both are equal.
     levelRevisions();
     execute(
-        0,
-        new Operation(
-            CallType.COMPACT, CompactionRequest.newBuilder().setRevision(newest).build()));
+        0, new Operation(Rpc.COMPACT, CompactionRequest.newBuilder().setRevision(newest).build()));
   }
 
   private void levelRevisions() {
-    Operation put = new Operation(CallType.PUT, PutRequest.newBuilder().setKey(PROBE_KEY).build());
+    Operation put = new Operation(Rpc.PUT, PutRequest.newBuilder().setKey(PROBE_KEY).build());
     newest++;
     for (Client client : List.of(etcd, balsa)) {
       while (revision(client.execute(put, newest, compacted).body()) < newest) {}
