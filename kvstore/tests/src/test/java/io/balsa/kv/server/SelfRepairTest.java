@@ -8,6 +8,7 @@ import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.MemberUpdateRequest;
 import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
@@ -164,6 +165,18 @@ final class SelfRepairTest {
 
   @Test
   void corruptLogIsRepairedFromPeers() throws Exception {
+    try (MemberClient client = new MemberClient(cluster, 1)) {
+      // The leader must ask at each URL.
+      List<String> urls = List.of("http://127.0.0.1:1", cluster.member(DAMAGED).peerUrl());
+      var unused =
+          client
+              .cluster()
+              .memberUpdate(
+                  MemberUpdateRequest.newBuilder()
+                      .setID(before.value())
+                      .addAllPeerURLs(urls)
+                      .build());
+    }
     corruptLog();
     cluster.member(DAMAGED).start();
     assertRepaired();
