@@ -38,6 +38,7 @@ public final class MemberRestorer {
   /*
    * All files are written to DIR.restoring next to the data directory and fsynced; one rename then publishes them. A
    * crash leaves either no data directory or a complete one, and the next attempt deletes the remains of DIR.restoring.
+   * An existing directory may be a mount point, which can't be replaced: the files are then written to DIR/.restoring.
    * A rename onto a non-empty directory fails, so that even concurrent restores never overwrite data.
    *
    * All members are restored from the same snapshot and start with the same state. Raft treats this state as a snapshot
@@ -46,6 +47,7 @@ public final class MemberRestorer {
    */
   private static final EntryId SNAPSHOT_ENTRY = new EntryId(1, 1);
 
+  private static final String STAGING = ".restoring";
   private static final long DEFAULT_BUMP = 1_000_000_000;
 
   private final MemberEnvironment environment;
@@ -74,6 +76,7 @@ public final class MemberRestorer {
       String initialClusterToken,
       String initialAdvertisePeerUrls,
       Optional<Path> dataDir,
+      Optional<Path> walDir,
       boolean standby,
       Optional<Long> bumpRevision,
       Optional<Boolean> markCompacted,
@@ -130,7 +133,15 @@ public final class MemberRestorer {
     rejectExisting(target);
     try (SavedState saved = SnapshotFiles.open(snapshot, options.skipsHashCheck())) {
       Revisions revisions = Revisions.of(options, saved.isFromEtcd());
-      Path staging = target.resolveSibling(target.getFileName() + ".restoring");
+      boolean containsLog =
+          options
+              .walDir()
+              .filter(dir -> dir.toAbsolutePath().normalize().startsWith(target))
+              .isPresent();
+      Path staging =
+          disk.exists(target) || containsLog
+              ? target.resolve(STAGING)
+              : target.resolveSibling(target.getFileName() + STAGING);
       deleteStaleStaging(staging);
       try {
         return create(staging, target, config, revisions, saved, options.progress());
@@ -146,6 +157,7 @@ public final class MemberRestorer {
     flags.add("--initial-cluster-token=" + options.initialClusterToken());
     flags.add("--initial-advertise-peer-urls=" + options.initialAdvertisePeerUrls());
     options.dataDir().ifPresent(dir -> flags.add("--data-dir=" + dir));
+    options.walDir().ifPresent(dir -> flags.add("--wal-dir=" + dir));
     if (!options.initialCluster().isEmpty()) {
       flags.add("--initial-cluster=" + options.initialCluster());
     }
@@ -157,7 +169,9 @@ public final class MemberRestorer {
   }
 
   private void rejectExisting(Path target) throws IOException {
-    if (!disk.exists(target) || (disk.isDirectory(target) && disk.list(target).isEmpty())) {
+    if (!disk.exists(target)
+        || (disk.isDirectory(target)
+            && List.of(STAGING, "lost+found").containsAll(disk.list(target)))) {
       return;
     }
     throw new RestoreException(
@@ -189,7 +203,8 @@ public final class MemberRestorer {
                 Boolean.toString(revisions.markCompacted())));
     MemberIdentity identity =
         new MemberIdentity(clusterId, self, config.name(), BootstrapInfo.restored(cluster));
-    try (DataDirectory directory = DataDirectory.open(disk, staging, identity, Optional.empty())) {
+    try (DataDirectory directory =
+        DataDirectory.open(disk, staging, identity, config.storage().walDir())) {
       try (ResourceStack resources = new ResourceStack()) {
         List<Alarm> alarms = saved.alarms();
         long revision =
@@ -200,7 +215,15 @@ public final class MemberRestorer {
                 progress,
                 () -> startNewCluster(directory, config, revisions, alarms));
         forceTree(staging);
-        publish(disk, staging, target);
+        if (staging.startsWith(target)) {
+          Path files = DataDirectory.filesIn(target);
+          if (!disk.exists(files.resolveSibling(""))) {
+            disk.createPrivateDirectory(files.resolveSibling(""));
+          }
+          publish(disk, DataDirectory.filesIn(staging), files);
+        } else {
+          publish(disk, staging, target);
+        }
         return new Result(
             target,
             clusterId,
@@ -208,8 +231,13 @@ public final class MemberRestorer {
             cluster.memberIds().size(),
             revision - revisions.bump(),
             revision);
+      } catch (IOException | RuntimeException e) {
+        if (!DataDirectory.hasIdentity(disk, target)) {
+          disk.deleteAll(directory.log()); // It may be in --wal-dir.
+        }
+        throw e;
       } finally {
-        disk.deleteAll(staging); // Does nothing after the rename.
+        disk.deleteAll(staging);
       }
     }
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.testkit.disk.FaultyDisk;
 import java.io.IOException;
@@ -52,6 +53,7 @@ final class MemberRestorerTest {
                 "token",
                 url,
                 Optional.of(parent.resolve("data")),
+                Optional.empty(),
                 false,
                 Optional.empty(),
                 Optional.empty(),
@@ -74,6 +76,26 @@ final class MemberRestorerTest {
     anyway[restore.length] = "--skip-hash-check";
     assertThat(Ctl.expectSuccess(anyway).err()).contains("warning: not verifying the hash");
     assertThat(target).isNotEmptyDirectory();
+  }
+
+  /** The directory may be a mount point, or belong to another user. */
+  @ParameterizedTest
+  @ValueSource(strings = {"wal", "data/member/wal"})
+  void existingDirectoryIsFilledInPlace(String wal) throws IOException {
+    Path target = parent.resolve("data");
+    Path kept = Files.createDirectories(target.resolve("lost+found"));
+    Path walDir = parent.resolve(wal);
+
+    Ctl.expectSuccess(
+        "snapshot",
+        "restore",
+        snapshotOfEtcd().toString(),
+        "--data-dir=" + target,
+        "--wal-dir=" + walDir);
+
+    assertThat(kept).exists();
+    assertThat(target.resolve(".restoring")).doesNotExist();
+    assertThat(DataDirectory.findLog(target)).startsWith(walDir).isNotEmptyDirectory();
   }
 
   private Path snapshotOfEtcd() throws IOException {

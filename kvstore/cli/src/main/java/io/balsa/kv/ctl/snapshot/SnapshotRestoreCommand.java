@@ -83,6 +83,12 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
   private Optional<Path> dataDir = Optional.empty();
 
   @Option(
+      names = "--wal-dir",
+      paramLabel = "DIR",
+      description = "Directory for the Raft log, if the member runs with this flag.")
+  private Optional<Path> walDir = Optional.empty();
+
+  @Option(
       names = "--standby",
       description =
           "Create a cluster that accepts no writes, but follows the cluster that saved the"
@@ -147,6 +153,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                 token,
                 advertisePeerUrls,
                 dataDir,
+                walDir,
                 standby,
                 bumpRevision,
                 markCompacted,

@@ -203,6 +203,7 @@ public final class SimMember {
             "etcd-cluster",
             peerUrl(),
             Optional.of(DATA_DIR),
+            Optional.empty(),
             standby,
             Optional.of(bump),
             Optional.empty(),
