@@ -5,14 +5,17 @@ import io.balsa.kv.server.config.Flag;
 import io.balsa.kv.server.config.FlagTable;
 import io.balsa.kv.server.config.Flags.Setting;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
@@ -33,6 +36,9 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  */
 final class ConfigFile {
   private static final int LARGEST_BYTES = 1 << 20;
+
+  /** Helm writes large numbers with an exponent, as in 8.589934592e+09. */
+  private static final String DECIMAL = "[-+]?[0-9]{1,20}([.][0-9]{0,20})?([eE][-+]?[0-9]{1,2})?";
 
   /** The prefix of the flags that correspond to the keys in a section. */
   private static final Map<String, String> SECTIONS =
@@ -57,10 +63,16 @@ final class ConfigFile {
   /** Keys for which etcd has no flag, and what to do instead. */
   private static final Map<String, String> REFUSED =
       Map.of(
-          "grpc-additional-server-options", "it is only for Go programs that embed etcd",
-          "discovery-config.client.auth.token", "set username and password instead",
+          "clienttlsinfo",
+          "use client-transport-security instead",
+          "peertlsinfo",
+          "use peer-transport-security instead",
+          "grpc-additional-server-options",
+          "it is only for Go programs that embed etcd",
+          "discovery-config.client.auth.token",
+          "set username and password instead",
           "discovery-config.client.secure.server-name",
-              "use a host name from the registry's certificate in endpoints instead");
+          "use a host name from the registry's certificate in endpoints instead");
 
   /** Keys for which etcd has no flag, and which Balsa doesn't need. */
   private static final Set<String> UNNECESSARY =
@@ -74,13 +86,17 @@ final class ConfigFile {
   private final Path path;
   private final Map<Flag, Setting> settings = new LinkedHashMap<>();
 
-  private ConfigFile(Path path) {
+  private final Set<Flag> setInSection = new HashSet<>();
+  private final Consumer<String> warnings;
+
+  private ConfigFile(Path path, Consumer<String> warnings) {
+    this.warnings = warnings;
     this.path = path;
   }
 
-  /** @throws UsageException if the file can't be read, isn't valid YAML, or contains an unknown key */
-  static Map<Flag, Setting> read(Path path) {
-    ConfigFile file = new ConfigFile(path);
+  /** @throws UsageException if the file can't be read, isn't valid YAML, or contains a refused key */
+  static Map<Flag, Setting> read(Path path, Consumer<String> warnings) {
+    ConfigFile file = new ConfigFile(path, warnings);
     Optional<Node> content = file.parse();
     if (content.isPresent() && !isNull(content.get())) {
       file.readSection("", content.get());
@@ -108,7 +124,7 @@ final class ConfigFile {
   }
 
   private void readSection(String section, Node node) {
-    if (!(node instanceof MappingNode mapping)) {
+    if (!(node instanceof MappingNode mapping) || node.isRecursive()) {
       throw error(
           node.getStartMark(),
           (section.isEmpty() ? "the file" : section)
@@ -118,15 +134,23 @@ final class ConfigFile {
       if (!(entry.getKeyNode() instanceof ScalarNode name)) {
         throw error(entry.getKeyNode().getStartMark(), "a key must be a name");
       }
-      String key = section.isEmpty() ? name.getValue() : section + "." + name.getValue();
-      if (SECTIONS.containsKey(key)) {
+      String word = name.getValue().toLowerCase(Locale.ROOT); // etcd ignores the case, too.
+      String key = section.isEmpty() ? word : section + "." + word;
+      if (word.equals("<<")) { // YAML's merge key
+        readSection(section, entry.getValueNode());
+      } else if (SECTIONS.containsKey(key)) {
         if (!isNull(entry.getValueNode())) {
           readSection(key, entry.getValueNode());
         }
       } else if (REFUSED.containsKey(key)) {
         rejectUnlessEmpty(key, name, entry.getValueNode());
       } else if (!UNNECESSARY.contains(key)) {
-        put(key, flag(section, name, key), name, entry.getValueNode());
+        String source = key + " in " + place(name.getStartMark());
+        flag(section, word, key)
+            .ifPresentOrElse(
+                flag ->
+                    put(flag, new Setting(text(key, flag, entry.getValueNode()), source), section),
+                () -> warnings.accept(source + " matches no flag and is ignored"));
       }
     }
   }
@@ -139,21 +163,20 @@ final class ConfigFile {
     }
   }
 
-  private Flag flag(String section, ScalarNode name, String key) {
-    String flag =
-        EXCEPTIONS.getOrDefault(key, SECTIONS.getOrDefault(section, "") + name.getValue());
-    return FlagTable.find(flag)
-        .filter(found -> !FlagTable.COMMANDS.contains(found.name()))
-        .orElseThrow(() -> error(name.getStartMark(), "unknown key " + key));
+  private static Optional<Flag> flag(String section, String word, String key) {
+    String flag = EXCEPTIONS.getOrDefault(key, SECTIONS.getOrDefault(section, "") + word);
+    return FlagTable.find(flag).filter(found -> !FlagTable.COMMANDS.contains(found.name()));
   }
 
-  private void put(String key, Flag flag, ScalarNode name, Node value) {
-    String source = key + " in " + place(name.getStartMark());
-    Setting earlier = settings.put(flag, new Setting(text(key, flag, value), source));
-    if (earlier != null) {
-      throw error(
-          name.getStartMark(),
-          key + " sets --" + flag.name() + " again, after " + earlier.source());
+  /** As in etcd, the last value of a key wins, and nothing outside a section overrides a key in it. */
+  private void put(Flag flag, Setting setting, String section) {
+    if (!section.isEmpty()) {
+      setInSection.add(flag);
+    }
+    Setting ignored =
+        section.isEmpty() && setInSection.contains(flag) ? setting : settings.put(flag, setting);
+    if (ignored != null) {
+      warnings.accept(ignored.source() + " is ignored, because another line sets it, too");
     }
   }
 
@@ -180,17 +203,23 @@ final class ConfigFile {
     }
     if (flag.isBoolean()) {
       return switch (text.toLowerCase(Locale.ROOT)) { // YAML 1.1, which etcd reads.
-        case "yes", "on" -> "true";
-        case "no", "off" -> "false";
+        case "y", "yes", "on" -> "true";
+        case "n", "no", "off" -> "false";
         default -> text;
       };
+    }
+    if ((flag.isNumber() || flag.isDuration()) && text.matches(DECIMAL)) {
+      text = new BigDecimal(text).stripTrailingZeros().toPlainString();
     }
     // In a file, etcd reads durations as numbers of nanoseconds.
     return flag.isDuration() && text.matches("[1-9][0-9]*") ? text + "ns" : text;
   }
 
   private static boolean isNull(Node node) {
-    return Tag.NULL.equals(node.getTag());
+    return Tag.NULL.equals(node.getTag())
+        || (node instanceof ScalarNode scalar
+            && scalar.isPlain()
+            && scalar.getValue().matches("~|Null|NULL"));
   }
 
   private UsageException error(Optional<Mark> mark, String problem) {

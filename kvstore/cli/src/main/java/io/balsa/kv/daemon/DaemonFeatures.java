@@ -10,13 +10,14 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ProgramFeatures;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Provides the configuration file, discovery and tracing to the member. Stateless. */
 public final class DaemonFeatures implements ProgramFeatures {
   @Override
-  public Map<Flag, Flags.Setting> readConfigFile(Path file) {
-    return ConfigFile.read(file);
+  public Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings) {
+    return ConfigFile.read(file, warnings);
   }
 
   @Override

@@ -17,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConfigFileTest {
   @TempDir private Path dir;
@@ -99,7 +101,8 @@ final class ConfigFileTest {
               client: {endpoints: [e1, e2], secure: {cacert: ca}, auth: {username: u, password: w}}
             """);
     Map<String, String> values = new TreeMap<>();
-    ConfigFile.read(file).forEach((flag, setting) -> values.put(flag.name(), setting.value()));
+    ConfigFile.read(file, Assertions::fail)
+        .forEach((flag, setting) -> values.put(flag.name(), setting.value()));
     assertThat(values)
         .isEqualTo(
             Map.ofEntries(
@@ -128,7 +131,9 @@ final class ConfigFileTest {
       int levels = key.split("\\.").length;
       String content = "{" + key.replace(".", ": {") + ": null" + "}".repeat(levels);
       Path file = Files.writeString(dir.resolve("key.yml"), content);
-      assertThatCode(() -> ConfigFile.read(file)).as(key).doesNotThrowAnyException();
+      assertThatCode(() -> ConfigFile.read(file, Assertions::fail))
+          .as(key)
+          .doesNotThrowAnyException();
     }
   }
 
@@ -168,13 +173,13 @@ final class ConfigFileTest {
       delimiter = '|',
       value = {
         "max-txn-ops: x | --max-txn-ops must be a number, not 'x' (from max-txn-ops in line 2 of ",
-        "nmae: x | line 2 of FILE: unknown key nmae",
+        "max-txn-ops: 1.5 | must be a number, not '1.5'",
         "name: [a | line 3 of FILE: invalid YAML",
         "name: {a: b} | line 2 of FILE: name must be a single value or a list",
         "client-transport-security: x | client-transport-security must contain lines of the form",
-        "data-dir: b | line 2 of FILE: data-dir sets --data-dir again, after data-dir in line 1 of",
+        "socket-options: &a {<<: *a} | must contain lines of the form",
         "pre-vote: false | --pre-vote=false isn't supported: pre-vote is always on",
-        "help: true | unknown key help",
+        "PeerTLSInfo: {CRLFile: f} | use peer-transport-security",
         "discovery-config: {client: {auth: {token: t}}} | set username and password instead",
       })
   void errorNamesKeyAndLine(String line, String message) {
@@ -183,6 +188,29 @@ final class ConfigFileTest {
         .hasMessageContaining(message.replace("FILE", dir.resolve("etcd.yml").toString()))
         .message()
         .hasLineCount(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          quota-backend-bytes: 8.589934592e+09 | quota-backend-bytes | 8589934592
+          grpc-keepalive-timeout: 5e+09 | grpc-keepalive-timeout | 5000000000ns
+          Name: 1e3 | name | 1e3
+          name: ~ | name | default
+          {name: a, name: b} | name | b
+          {client-transport-security: {key-file: a}, key-file: b} | key-file | a
+          {tls: &t {key-file: k}, peer-transport-security: {<<: *t}} | peer-key-file | k
+          """)
+  void formsOfYamlAreUnderstood(String content, String flag, String value) throws IOException {
+    assertThat(flags(content).get(flag)).isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nmae: x", "help: true", "name: a\nname: b"})
+  void ignoredKeyCausesWarning(String content) throws IOException {
+    assertThat(flags(content).warnings()).last().asString().contains("in line 1 of", "is ignored");
   }
 
   @Test

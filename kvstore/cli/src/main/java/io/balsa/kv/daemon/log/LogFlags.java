@@ -82,7 +82,7 @@ public final class LogFlags {
   }
 
   private static String level(Flags flags) {
-    String level = flags.get("log-level").toLowerCase(Locale.ROOT);
+    String level = flags.isOn("debug") ? "debug" : flags.get("log-level").toLowerCase(Locale.ROOT);
     return switch (level) {
       case "debug", "info", "warn", "error" -> level;
       case "dpanic", "panic", "fatal" -> "error";

@@ -44,6 +44,11 @@ public record Flag(
     return kind != Kind.TEXT;
   }
 
+  /** Whether the value is a whole number. All numbers have a default. */
+  public boolean isNumber() {
+    return defaultValue.matches("[0-9]+");
+  }
+
   /** Whether the value is a duration such as {@code 300ms}. All durations have a default. */
   public boolean isDuration() {
     return defaultValue.matches("[0-9]+(ns|us|ms|s|m|h)");

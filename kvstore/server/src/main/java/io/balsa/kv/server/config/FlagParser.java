@@ -21,7 +21,7 @@ final class FlagParser {
 
   /** Removed flags that etcd ignores, except on the command line. Many templates still contain them. */
   private static final List<String> OBSOLETE =
-      List.of("debug", "enable-v2", "experimental-enable-v2v3", "log-package-levels");
+      List.of("debug", "enable-v2", "experimental-enable-v2v3");
 
   private final SortedMap<String, Setting> given = new TreeMap<>();
   private final List<String> warnings = new ArrayList<>();
@@ -79,6 +79,10 @@ final class FlagParser {
     Iterator<String> rest = args.iterator();
     while (rest.hasNext()) {
       String arg = rest.next();
+      if (arg.equals("grpc-proxy") || arg.equals("gateway")) {
+        throw new UsageException(
+            "Balsa has no " + arg + ": run that of etcd, which is a client of the members");
+      }
       String text =
           arg.startsWith("--") ? arg.substring(2) : arg.substring(Math.min(1, arg.length()));
       if (!arg.startsWith("-") || text.isEmpty()) {
@@ -116,7 +120,7 @@ final class FlagParser {
     given.clear();
     given.put(CONFIG_FILE, file);
     ProgramFeatures.neededBy(CONFIG_FILE)
-        .readConfigFile(Path.of(file.value()))
+        .readConfigFile(Path.of(file.value()), warnings::add)
         .forEach((flag, setting) -> given.put(flag.name(), setting));
   }
 

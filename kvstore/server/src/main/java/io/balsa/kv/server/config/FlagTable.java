@@ -9,7 +9,6 @@ import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -30,7 +29,7 @@ public final class FlagTable {
   private static final Map<String, Flag> FLAGS = new LinkedHashMap<>();
 
   /** Maps the former names of flags to their current names. */
-  private static final Map<String, String> SUCCESSORS = new HashMap<>();
+  private static final Map<String, String> SUCCESSORS = new LinkedHashMap<>();
 
   static {
     load();
@@ -57,6 +56,10 @@ public final class FlagTable {
     return flag.isEmpty() && name.startsWith(EXPERIMENTAL)
         ? find(name.substring(EXPERIMENTAL.length()))
         : flag;
+  }
+
+  static Set<String> formerNames() {
+    return SUCCESSORS.keySet();
   }
 
   static Optional<Flag> findGate(String name) {

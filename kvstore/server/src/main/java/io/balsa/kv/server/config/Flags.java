@@ -54,12 +54,25 @@ public final class Flags {
   }
 
   public long number(String name, long min, long max) {
-    long value = parsed(name, Long::parseLong, "a number");
+    long value = parsed(name, Flags::parseNumber, "a number");
     if (value < min || value > max) {
       throw new UsageException(
           "--" + name + " must be from " + min + " to " + max + ", not " + value);
     }
     return value;
+  }
+
+  /** Like {@link #number}, for the flags in which etcd reads 0 as the default. */
+  long numberOrDefault(String name, long min, long max) {
+    return get(name).equals("0")
+        ? Long.parseLong(FlagTable.get(name).defaultValue())
+        : number(name, min, max);
+  }
+
+  /** Also accepts Go's forms {@code 10_000} and {@code 0x2710}. */
+  private static long parseNumber(String text) {
+    String digits = text.replace("_", "");
+    return digits.startsWith("0x") ? Long.decode(digits) : Long.parseLong(digits);
   }
 
   public Duration duration(String name) {

@@ -4,6 +4,7 @@ import io.balsa.kv.model.UsageException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -11,7 +12,7 @@ import java.util.function.Supplier;
  * their libraries. All methods throw a {@link UsageException} for an invalid setting.
  */
 public interface ProgramFeatures {
-  Map<Flag, Flags.Setting> readConfigFile(Path file);
+  Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings);
 
   ClusterDiscovery discovery(Flags flags);
 

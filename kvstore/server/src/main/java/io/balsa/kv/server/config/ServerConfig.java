@@ -159,7 +159,7 @@ public record ServerConfig(
         raft(flags, memory, tuning),
         clientPort,
         http(flags, clientPort.messageBytesMax(), urls),
-        (int) flags.number("max-txn-ops", 1, 1 << 20),
+        (int) flags.number("max-txn-ops", 1, Integer.MAX_VALUE),
         quota(flags),
         flags.isOn("balsa-manual-nospace-disarm"),
         flags.isOn("balsa-self-repair"),
@@ -167,7 +167,7 @@ public record ServerConfig(
         flags.isOn("strict-reconfig-check"),
         (int) flags.number("max-learners", 1, LEARNERS_MAX),
         watchProgressInterval(flags),
-        (int) flags.number("compaction-batch-limit", 1, 1 << 24),
+        (int) flags.numberOrDefault("compaction-batch-limit", 1, 1 << 24),
         flags.duration("compaction-sleep-interval"),
         autoCompaction(flags),
         MetricsSettings.of(flags),
@@ -404,7 +404,7 @@ public record ServerConfig(
               .inflightBytesMax(inflightBytes)
               .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
               .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
-              .snapshotEveryEntries(flags.number("snapshot-count", 1, Long.MAX_VALUE))
+              .snapshotEveryEntries(flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE))
               .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
               .bootstrapQuorum(bootstrapQuorum(flags))
@@ -427,7 +427,7 @@ public record ServerConfig(
   }
 
   private static ClientPort.Settings clientPort(Flags flags, int requestBytesMax) {
-    long streams = flags.number("max-concurrent-streams", 1, 0xffff_ffffL);
+    long streams = flags.numberOrDefault("max-concurrent-streams", 1, 0xffff_ffffL);
     Duration interval = flags.duration("grpc-keepalive-interval");
     Duration timeout = flags.duration("grpc-keepalive-timeout");
     // As in etcd, 0 in either flag disables pings. Java's gRPC rejects 0, but disables pings if the
@@ -491,16 +491,19 @@ public record ServerConfig(
     return given == 0 ? DEFAULT_QUOTA_BYTES : given;
   }
 
-  /** As in etcd, a retention without a unit is a number of hours in periodic mode. */
+  /** As in etcd, a retention without a unit is a number of hours in periodic mode, and a nanosecond is a revision. */
   private static AutoCompactionConfig autoCompaction(Flags flags) {
     String mode = flags.get("auto-compaction-mode");
     String name = "auto-compaction-retention";
+    boolean isNumber = flags.get(name).matches("[0-9]+");
     return switch (mode) {
       case "revision" ->
-          new AutoCompactionConfig(Duration.ZERO, flags.number(name, 0, Long.MAX_VALUE));
+          new AutoCompactionConfig(
+              Duration.ZERO,
+              isNumber ? flags.number(name, 0, Long.MAX_VALUE) : flags.duration(name).toNanos());
       case "periodic" ->
           new AutoCompactionConfig(
-              flags.get(name).matches("[0-9]+")
+              isNumber
                   ? Duration.ofHours(flags.number(name, 0, RETENTION_HOURS_MAX))
                   : flags.duration(name),
               0);
@@ -513,8 +516,8 @@ public record ServerConfig(
   private static AuthConfig auth(Flags flags) {
     return new AuthConfig(
         jwt(flags.get("auth-token")),
-        Duration.ofSeconds(flags.number("auth-token-ttl", 1, 1 << 30)),
-        (int) flags.number("bcrypt-cost", 4, 31),
+        Duration.ofSeconds(flags.numberOrDefault("auth-token-ttl", 1, 1 << 30)),
+        (int) flags.numberOrDefault("bcrypt-cost", 4, 31),
         flags.isOn("client-cert-auth"));
   }
 

@@ -95,7 +95,7 @@ public record TlsFlags(
         flags.given(crlFlag).map(Path::of),
         clientAuth || trustedCa.isPresent(), // As in etcd, each of the two flags is sufficient.
         isSelfSigned,
-        (int) flags.number("self-signed-cert-validity", 1, YEARS_MAX),
+        (int) flags.numberOrDefault("self-signed-cert-validity", 1, YEARS_MAX),
         names,
         hosts,
         isPeerPort && !flags.isOn("peer-skip-client-san-verification"),

@@ -17,13 +17,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class FlagTableTest {
 
-  @Test
-  void everyFlagOfEtcdIsHonouredRefusedOrExplained() throws IOException {
+  @ParameterizedTest
+  @CsvSource({"flags-3.7.4.txt, 130", "flags-3.4-to-3.6.txt, 30"})
+  void everyFlagOfEtcdIsHonouredRefusedOrExplained(String file, int count) throws IOException {
     List<String> names =
-        Files.readAllLines(Path.of("src/test/resources/etcd/flags-3.7.4.txt")).stream()
+        Files.readAllLines(Path.of("src/test/resources/etcd", file)).stream()
             .filter(line -> !line.startsWith("#"))
             .toList();
-    assertThat(names).hasSizeGreaterThan(130);
+    assertThat(names).hasSizeGreaterThan(count);
     assertThat(names)
         .allMatch(name -> FlagTable.find(name).or(() -> FlagTable.findGate(name)).isPresent());
     assertThat(FlagTable.all()).noneMatch(flag -> flag.description().isBlank());
@@ -131,6 +132,12 @@ final class FlagTableTest {
     appendReasons(Treatment.UNNECESSARY, text);
     text.append("\n## Refused\n\n| flags | what to do instead |\n|---|---|\n");
     appendReasons(Treatment.REFUSED, text);
+    text.append("\n## Former names\n\n| former name | current name |\n|---|---|\n");
+    text.append("| `--experimental-NAME` | `--NAME` |\n");
+    for (String name : FlagTable.formerNames()) {
+      text.append(
+          "| `--%s` | `%s` |\n".formatted(name, FlagTable.find(name).orElseThrow().spelling()));
+    }
     return text.toString();
   }
 

@@ -1,0 +1,120 @@
+package io.balsa.kv.server;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.daemon.log.LogFlags;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
+import io.balsa.kv.testkit.process.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.Key;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Starts a member with each configuration in {@code installers}, on loopback addresses. A line of such a file contains
+ * arguments, a variable, {@code touch} and a file in the data directory, or {@code |} and a line of {@code $DATA/config}.
+ */
+@Timeout(120)
+final class InstallersTest {
+  private static final Pattern PLACEHOLDER = Pattern.compile("[$]([A-Z]+[0-9]?)");
+
+  @TempDir private static Path keys;
+  @TempDir private Path data;
+
+  private final Map<String, String> addresses = new HashMap<>();
+
+  @BeforeAll
+  static void createKeys() throws Exception {
+    new CertificateAuthority(keys, "ca").issue("member");
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    KeyPair pair = generator.generateKeyPair();
+    writeKey("jwt.key", "PRIVATE", pair.getPrivate());
+    writeKey("jwt.pub", "PUBLIC", pair.getPublic());
+  }
+
+  private static void writeKey(String file, String type, Key key) throws IOException {
+    String content = Base64.getMimeEncoder().encodeToString(key.getEncoded());
+    Files.writeString(
+        keys.resolve(file),
+        "-----BEGIN %1$s KEY-----%n%2$s%n-----END %1$s KEY-----%n".formatted(type, content));
+  }
+
+  static List<Path> configurations() throws IOException {
+    try (Stream<Path> files = Files.list(Path.of("src/test/resources/installers"))) {
+      return files.sorted().toList();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("configurations")
+  void memberStartsAndAcceptsWrite(Path configuration) throws Exception {
+    Flags flags = install(expand(Files.readString(configuration)));
+    assertThat(LogFlags.parse(flags).streams()).isNotEmpty();
+
+    try (KvServer server = KvServer.start(ServerConfig.of(flags))) {
+      server.ready().get();
+      for (String url : flags.list("listen-client-urls")) {
+        String tls = url.matches("(https|unixs):.*") ? " --cacert=$CA --cert=$CERT --key=$KEY" : "";
+        Ctl.expectSuccess(
+            expand("put a b --command-timeout=60s --endpoints=" + url + tls).split(" "));
+      }
+    }
+  }
+
+  private Flags install(String configuration) throws IOException {
+    List<String> arguments = new ArrayList<>();
+    TreeMap<String, String> environment = new TreeMap<>();
+    for (String line : configuration.lines().toList()) {
+      if (line.startsWith("-")) {
+        arguments.addAll(List.of(line.split(" ")));
+      } else if (line.startsWith("| ")) {
+        Files.write(data.resolve("config"), List.of(line.substring(2)), CREATE, APPEND);
+      } else if (line.startsWith("touch ")) {
+        Files.createFile(data.resolve(line.substring("touch ".length())));
+      } else if (!line.startsWith("#")) {
+        String[] variable = line.split("=", 2);
+        environment.put(variable[0], variable[1]);
+      }
+    }
+    return Flags.parse(arguments, environment);
+  }
+
+  private String expand(String text) {
+    return PLACEHOLDER
+        .matcher(text)
+        .replaceAll(match -> Matcher.quoteReplacement(value(match.group(1))));
+  }
+
+  private String value(String name) {
+    return switch (name) {
+      case "DATA" -> data.toString();
+      case "CA" -> keys + "/ca.pem";
+      case "CERT" -> keys + "/member.pem";
+      case "KEY" -> keys + "/member.key";
+      case "JWT" -> keys + "/jwt";
+      default -> addresses.computeIfAbsent(name, unused -> FreePorts.HOST + ":" + FreePorts.take());
+    };
+  }
+}
