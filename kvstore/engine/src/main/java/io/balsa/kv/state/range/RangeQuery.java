@@ -13,15 +13,10 @@ import io.balsa.kv.state.mvcc.RangeSink;
 import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
 
 /** Evaluates one range request. Immutable and thread-safe. */
 public final class RangeQuery {
-  private static final Comparator<KeyValue> BY_KEY =
-      Comparator.comparing(KeyValue::getKey, ByteString.unsignedLexicographicalComparator());
-
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final RangeRequest request;
@@ -203,52 +198,33 @@ public final class RangeQuery {
   }
 
   /**
-   * Reads the whole range, filters and sorts the keys, and applies the limit. Never holds more keys than the limit, so
-   * that the first key of a large range needs little memory. As in etcd, there is one exception. If a request has a sort
-   * target but no sort order and no filter, only the first {@code limit + 1} keys of the range are sorted.
+   * Reads the whole range, filters and sorts the keys, and applies the limit. As in etcd, if a request has a sort target
+   * but no sort order and no filter, only the first {@code limit + 1} keys of the range are sorted.
    */
   private void collectAndSort(MvccReader reader, RangeSink sink, ResultMemory memory) {
     boolean valueSorted = request.getSortTarget() == SortTarget.VALUE;
     boolean withValues = !request.getKeysOnly() || valueSorted;
     boolean limitFirst = request.getSortOrder() == SortOrder.NONE && !isFiltered();
-    // Its head is the key that follows all others in the requested order.
-    PriorityQueue<KeyValue> selected = new PriorityQueue<>(comparator().reversed());
-    long passed = 0;
+    SortedKeys selected = new SortedKeys(request.getSortTarget(), isDescending(), limit(), memory);
     long count = 0;
     try (VersionCursor cursor =
         reader.at(request.getRevision(), request.getKey(), request.getRangeEnd())) {
       while (cursor.next()) {
         memory.onRow();
         count++;
-        if (limitFirst && passed > limit()) {
+        if (limitFirst && selected.hasMore()) {
           continue;
         }
         KeyValue kv = withValues ? cursor.read() : cursor.readKeyOnly();
         memory.onValue(kv.getValue().size());
         if (passes(kv)) {
-          memory.reserve(bytesOf(kv));
           selected.add(kv);
-          passed++;
-          if (selected.size() > limit()) {
-            memory.release(bytesOf(selected.remove()));
-          }
         }
       }
     }
-    // In reverse order, so that each key can be removed from the end of the list when it is sent.
-    List<KeyValue> found = new ArrayList<>(selected);
-    selected.clear();
-    found.sort(comparator().reversed());
-    while (!found.isEmpty()) {
-      KeyValue kv = found.remove(found.size() - 1);
-      memory.release(bytesOf(kv));
-      sink.add(request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv);
-    }
-    sink.end(count, passed > limit());
-  }
-
-  private static long bytesOf(KeyValue kv) {
-    return RangeSink.KEY_OVERHEAD_BYTES + kv.getSerializedSize();
+    selected.drain(
+        kv -> sink.add(request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv));
+    sink.end(count, selected.hasMore());
   }
 
   private boolean isFiltered() {
@@ -267,21 +243,5 @@ public final class RangeQuery {
   /** Returns whether a revision is within inclusive bounds. A bound of 0 means unbounded. */
   private static boolean isWithin(long revision, long min, long max) {
     return (min == 0 || revision >= min) && (max == 0 || revision <= max);
-  }
-
-  /** Breaks ties by ascending key, so that every member returns the same response. */
-  private Comparator<KeyValue> comparator() {
-    Comparator<KeyValue> byTarget =
-        switch (request.getSortTarget()) {
-          case KEY, UNRECOGNIZED -> BY_KEY;
-          case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
-          case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
-          case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
-          case VALUE ->
-              Comparator.comparing(
-                  KeyValue::getValue, ByteString.unsignedLexicographicalComparator());
-        };
-    boolean down = order == SortOrder.DESCEND;
-    return (down ? byTarget.reversed() : byTarget).thenComparing(BY_KEY);
   }
 }

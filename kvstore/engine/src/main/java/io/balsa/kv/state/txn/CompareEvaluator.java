@@ -1,20 +1,16 @@
 package io.balsa.kv.state.txn;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ValueOrder;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.Compare.CompareTarget;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.store.OrderedReader.Direction;
-import java.util.Comparator;
 
 /** Evaluates a compare: {@code <stored value> <operator> <given value>} must hold for every key in the range. */
 final class CompareEvaluator {
-  private static final Comparator<ByteString> BYTES =
-      ByteString.unsignedLexicographicalComparator();
-
   private CompareEvaluator() {}
 
   /** @throws io.balsa.kv.api.KvException for a compare without a key */
@@ -60,7 +56,7 @@ final class CompareEvaluator {
       case CREATE -> Long.compare(stored.getCreateRevision(), compare.getCreateRevision());
       case MOD -> Long.compare(stored.getModRevision(), compare.getModRevision());
       case LEASE -> Long.compare(stored.getLease(), compare.getLease());
-      case VALUE -> BYTES.compare(stored.getValue(), compare.getValue());
+      case VALUE -> ValueOrder.compare(stored.getValue(), compare.getValue());
       case UNRECOGNIZED -> 0;
     };
   }
