@@ -2,13 +2,12 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.tls.CertificateNames;
+import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The security settings of a transport. Without TLS contexts, no connection is encrypted. Thread-safe.
@@ -31,27 +30,13 @@ record ConnectionSecurity(
     return peer.usesTls().orElse(mode != TlsMode.ACCEPT);
   }
 
-  /** Returns the certificate that the other host has presented, if any. */
-  static Optional<X509Certificate> certificateOf(Channel channel) {
-    @Nullable SslHandler encryption = channel.pipeline().get(SslHandler.class);
-    if (encryption == null) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(
-          (X509Certificate) encryption.engine().getSession().getPeerCertificates()[0]);
-    } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty();
-    }
-  }
-
   /** Returns a refusal if the other host's certificate doesn't belong to the given node. */
   Optional<HandshakeRefusal> checkIdentity(Channel channel, NodeId node) {
     boolean encrypted = channel.pipeline().get(SslHandler.class) != null;
     if (identity.isEmpty() || (!encrypted && mode != TlsMode.REQUIRE)) {
       return Optional.empty();
     }
-    Optional<X509Certificate> certificate = certificateOf(channel);
+    Optional<X509Certificate> certificate = PeerCertificate.of(channel);
     if (certificate.isPresent() && identity.get().matches(certificate.get(), node)) {
       return Optional.empty();
     }

@@ -4,6 +4,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.Handshake.Caller;
+import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.balsa.raft.transport.netty.wire.Frame;
 import io.balsa.raft.transport.netty.wire.FrameDecoder;
@@ -110,7 +111,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   private void verifyAddress(ChannelHandlerContext context, Object first)
       throws WireFormatException {
     Optional<ClientAddressVerifier> verifier = settings.security().clientAddresses();
-    Optional<X509Certificate> certificate = ConnectionSecurity.certificateOf(context.channel());
+    Optional<X509Certificate> certificate = PeerCertificate.of(context.channel());
     if (verifier.isEmpty() || certificate.isEmpty()) {
       onFirstMessage(context, first);
       return;

@@ -1,8 +1,10 @@
 package io.balsa.kv.ctl.client;
 
+import io.balsa.raft.transport.netty.tls.TlsFailures;
 import io.grpc.Status;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -24,13 +26,17 @@ public final class CallFailure {
               "CERTIFICATE_REQUIRED",
               "the member requires a client certificate: set --cert and --key"),
           new Explanation(
-              "_ALERT_HANDSHAKE_FAILURE",
-              "the member rejects the TLS handshake: if it requires a client certificate, set --cert and --key"),
+              "HANDSHAKE_FAILURE",
+              "the member rejects the TLS handshake: if it requires a client certificate, set --cert and --key"
+                  + TlsFailures.USE_JDK),
           new Explanation(
-              "_ALERT_BAD_CERTIFICATE",
+              "KEY_USAGE_BIT_INCORRECT",
+              "BoringSSL refuses the key usage of the member's certificate" + TlsFailures.USE_JDK),
+          new Explanation(
+              "BAD_CERTIFICATE",
               "the member requires another client certificate: check --cert and --key"),
           new Explanation(
-              "_ALERT_UNKNOWN_CA",
+              "UNKNOWN_CA",
               "the member doesn't trust the issuer of the client certificate: check --cert"),
           new Explanation(
               "not an SSL/TLS record", "the port doesn't use TLS: use http://… as the endpoint"),
@@ -76,7 +82,9 @@ public final class CallFailure {
     String reason =
         status.getCause() == null ? description : rootMessage(status.getCause(), description);
     for (Explanation explanation : EXPLANATIONS) {
-      if (reason.contains(explanation.phrase)) {
+      // The JDK writes the names of TLS alerts in lower case.
+      if (reason.contains(explanation.phrase)
+          || reason.contains("alert: " + explanation.phrase.toLowerCase(Locale.ROOT))) {
         return explanation.text;
       }
     }

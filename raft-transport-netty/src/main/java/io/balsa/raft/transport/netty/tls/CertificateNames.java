@@ -79,7 +79,7 @@ public final class CertificateNames {
 
   /** Compares a host name with a DNS name in which {@code *} may stand for the whole first label. */
   private static boolean matches(String pattern, String host) {
-    String[] expected = labels(pattern);
+    String[] expected = host.endsWith(".") ? labels(pattern) : pattern.split("\\.", -1);
     String[] actual = labels(host);
     if (expected.length != actual.length) {
       return false;

@@ -3,9 +3,7 @@ package io.balsa.raft.transport.netty.tls;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -18,7 +16,6 @@ import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
-import java.security.cert.X509Certificate;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
@@ -37,9 +34,6 @@ public record PemFile(Path path, Bytes content) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
-  private static final int DER_SEQUENCE = 0x30;
-  private static final int DER_OCTET_STRING = 0x04;
-  private static final int DER_BIT_STRING = 0x03;
   private static final byte[] DER_VERSION_0 = {0x02, 0x01, 0x00};
   private static final byte[] DER_NO_UNUSED_BITS = {0x00};
 
@@ -59,8 +53,8 @@ public record PemFile(Path path, Bytes content) {
   }
 
   /** Returns the certificates in the order of the file, at least one. */
-  List<X509Certificate> certificates() {
-    List<X509Certificate> certificates = new ArrayList<>();
+  List<ParsedCertificate> certificates() {
+    List<ParsedCertificate> certificates = new ArrayList<>();
     for (Block block : blocks()) {
       if (block.type.equals("CERTIFICATE")) {
         certificates.add(certificate(decode(block)));
@@ -72,13 +66,11 @@ public record PemFile(Path path, Bytes content) {
     return certificates;
   }
 
-  private X509Certificate certificate(byte[] der) {
+  private ParsedCertificate certificate(byte[] der) {
     try {
-      return (X509Certificate)
-          CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(der));
+      return ParsedCertificate.parse(der);
     } catch (CertificateException e) {
-      throw invalid("contains an invalid certificate: " + e.getMessage());
+      throw invalid("contains an invalid certificate: " + e.getMessage() + "; issue it again");
     }
   }
 
@@ -109,12 +101,12 @@ public record PemFile(Path path, Bytes content) {
     for (Block block : blocks()) {
       switch (block.type) {
         case "CERTIFICATE":
-          return certificate(decode(block)).getPublicKey();
+          return certificate(decode(block)).fields().getPublicKey();
         case "PUBLIC KEY":
           return publicKey(algorithm, decode(block));
         case "RSA PUBLIC KEY":
-          byte[] key = der(DER_BIT_STRING, DER_NO_UNUSED_BITS, decode(block));
-          return publicKey(algorithm, der(DER_SEQUENCE, DER_RSA, key));
+          byte[] key = Der.encode(Der.BIT_STRING, DER_NO_UNUSED_BITS, decode(block));
+          return publicKey(algorithm, Der.encode(Der.SEQUENCE, DER_RSA, key));
         default: // Other blocks, such as "EC PARAMETERS", can precede the key.
       }
     }
@@ -131,7 +123,8 @@ public record PemFile(Path path, Bytes content) {
 
   /** Returns the private key in the file, which must have the type of the public key. */
   public PrivateKey privateKey(PublicKey publicKey) {
-    return privateKey(publicKey.getAlgorithm(), algorithmIdentifier(publicKey));
+    return privateKey(
+        publicKey.getAlgorithm(), Der.parse(publicKey.getEncoded()).child(0).encoded());
   }
 
   /** Returns the private RSA key in the file. Keys of this type can be read without their public key. */
@@ -149,11 +142,18 @@ public record PemFile(Path path, Bytes content) {
                   + " -out FILE");
         }
         byte[] der = decode(block);
-        byte[] pkcs8 = block.type.equals("PRIVATE KEY") ? der : toPkcs8(der, algorithmIdentifier);
         try {
+          // Some tools write the wrong label, so the content decides.
+          boolean isPkcs8 = Der.parse(der).child(1).tag() == Der.SEQUENCE;
+          byte[] pkcs8 = isPkcs8 ? der : toPkcs8(der, algorithmIdentifier);
           return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-        } catch (GeneralSecurityException e) {
-          throw invalid("contains no valid private " + algorithm + " key: " + e.getMessage());
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+          throw invalid(
+              "contains no valid private "
+                  + algorithm
+                  + " key: "
+                  + e.getMessage()
+                  + "; check that it is the right file, or create a key with the defaults of openssl genpkey");
         }
       }
     }
@@ -165,37 +165,8 @@ public record PemFile(Path path, Bytes content) {
    * reads. PKCS#8 adds an algorithm identifier.
    */
   private static byte[] toPkcs8(byte[] key, byte[] algorithmIdentifier) {
-    return der(DER_SEQUENCE, DER_VERSION_0, algorithmIdentifier, der(DER_OCTET_STRING, key));
-  }
-
-  private static byte[] algorithmIdentifier(PublicKey publicKey) {
-    ByteBuffer info = ByteBuffer.wrap(publicKey.getEncoded());
-    int lengthByte = info.get(1) & 0xff;
-    int start = lengthByte < 0x80 ? 2 : 2 + (lengthByte & 0x7f);
-    byte[] identifier = new byte[2 + info.get(start + 1)];
-    info.get(start, identifier);
-    return identifier;
-  }
-
-  private static byte[] der(int tag, byte[]... parts) {
-    ByteArrayOutputStream content = new ByteArrayOutputStream();
-    for (byte[] part : parts) {
-      content.writeBytes(part);
-    }
-    int length = content.size();
-    ByteArrayOutputStream element = new ByteArrayOutputStream();
-    element.write(tag);
-    if (length < 0x80) {
-      element.write(length);
-    } else {
-      int lengthBytes = (Integer.SIZE - Integer.numberOfLeadingZeros(length) + 7) / 8;
-      element.write(0x80 + lengthBytes);
-      for (int i = lengthBytes - 1; i >= 0; i--) {
-        element.write(length >>> (8 * i));
-      }
-    }
-    element.writeBytes(content.toByteArray());
-    return element.toByteArray();
+    return Der.encode(
+        Der.SEQUENCE, DER_VERSION_0, algorithmIdentifier, Der.encode(Der.OCTET_STRING, key));
   }
 
   private List<Block> blocks() {

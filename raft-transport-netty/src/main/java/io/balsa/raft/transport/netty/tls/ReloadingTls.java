@@ -2,7 +2,6 @@ package io.balsa.raft.transport.netty.tls;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.transport.netty.tls.TlsContextFactory.Identity;
 import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -104,7 +103,7 @@ public final class ReloadingTls implements TlsContexts {
 
   /** Returns the certificate that this host presents to new connections; empty if it has none. */
   public Optional<X509Certificate> certificate() {
-    return current.identity.map(identity -> identity.chain().get(0));
+    return current.identity.map(Identity::certificate);
   }
 
   private Contexts latest() {
@@ -201,8 +200,8 @@ public final class ReloadingTls implements TlsContexts {
         own ->
             log.info(
                 "using TLS {}, valid until {} (implementation: {})",
-                describe(own.chain().get(0)),
-                own.chain().get(0).getNotAfter().toInstant(),
+                describe(own.certificate()),
+                own.certificate().getNotAfter().toInstant(),
                 factory.provider()));
     return loaded;
   }
@@ -217,7 +216,7 @@ public final class ReloadingTls implements TlsContexts {
     if (expiryLogged || current.identity.isEmpty()) {
       return;
     }
-    X509Certificate own = current.identity.get().chain().get(0);
+    X509Certificate own = current.identity.get().certificate();
     Instant end = own.getNotAfter().toInstant();
     Duration lifetime = Duration.between(own.getNotBefore().toInstant(), end);
     boolean expired = Instant.now().isAfter(end);

@@ -14,24 +14,22 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.KeyStoreException;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
-import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
@@ -47,9 +45,7 @@ final class TlsContextFactory {
 
   private final TlsSettings settings;
   private final Map<Path, Bytes> files;
-
-  /** A private key and its certificate, followed by intermediate certificates. */
-  record Identity(PrivateKey key, List<X509Certificate> chain) {}
+  private final Map<Path, List<ParsedCertificate>> parsed = new ConcurrentHashMap<>();
 
   TlsContextFactory(TlsSettings settings, Map<Path, Bytes> files) {
     this.settings = settings;
@@ -58,9 +54,13 @@ final class TlsContextFactory {
 
   /** Returns the TLS implementation. The first call loads the native library, which can take a tenth of a second. */
   SslProvider provider() {
+    boolean prefersJdk = fileWithEmptyName().isEmpty() && othersMayNeedJdk();
     SslProvider provider =
         settings.provider.orElseGet(
-            () -> OpenSsl.isAvailable() && !hasEdDsaKey() ? SslProvider.OPENSSL : SslProvider.JDK);
+            () ->
+                prefersJdk || needsJdk() || !OpenSsl.isAvailable()
+                    ? SslProvider.JDK
+                    : SslProvider.OPENSSL);
     if (provider != SslProvider.JDK && !OpenSsl.isAvailable()) {
       throw new InvalidConfigException(
           "the native TLS library can't be loaded; add netty-tcnative-boringssl-static for this"
@@ -70,28 +70,65 @@ final class TlsContextFactory {
     return provider;
   }
 
-  /** With BoringSSL, Netty accepts such keys, but all handshakes fail. A CA with such a key suggests that peers have one. */
-  private boolean hasEdDsaKey() {
-    return Stream.of(
-            settings.serverKey.map(KeyFiles::certificateChain),
-            settings.clientKey.map(KeyFiles::certificateChain),
-            settings.trustedAuthorities)
+  private Stream<Path> ownCertificateFiles() {
+    return Stream.of(settings.serverKey, settings.clientKey)
         .flatMap(Optional::stream)
-        .distinct()
-        .flatMap(path -> file(path).certificates().stream())
-        .anyMatch(certificate -> certificate.getPublicKey() instanceof EdECKey);
+        .map(KeyFiles::certificateChain);
   }
 
-  /** Parses the files that don't belong to a key, so that errors are found before a connection needs the files. */
+  private boolean needsJdk() {
+    return ownCertificateFiles()
+        .anyMatch(path -> Algorithms.needsJdk(certificates(path).get(0).fields()));
+  }
+
+  /**
+   * Other hosts often have the same kind of key as their CA.
+   * A client that trusts any server may meet etcd's self-signed certificates, which use P-521.
+   */
+  private boolean othersMayNeedJdk() {
+    return (settings.serverKey.isEmpty() && settings.anyServerTrusted)
+        || settings.trustedAuthorities.stream()
+            .flatMap(path -> certificates(path).stream())
+            .map(ParsedCertificate::fields)
+            .anyMatch(
+                trusted ->
+                    trusted.getBasicConstraints() < 0
+                        ? Algorithms.needsJdk(trusted)
+                        : Algorithms.needsJdk(trusted.getPublicKey()));
+  }
+
+  private Optional<Path> fileWithEmptyName() {
+    return Stream.concat(ownCertificateFiles(), settings.trustedAuthorities.stream())
+        .filter(path -> certificates(path).stream().anyMatch(ParsedCertificate::hasPlaceholder))
+        .findFirst();
+  }
+
+  private List<ParsedCertificate> certificates(Path path) {
+    return parsed.computeIfAbsent(path, unused -> file(path).certificates());
+  }
+
+  /** Parses the certificates and revocation lists, so that errors are found before a connection needs the files. */
   void checkFiles() {
-    settings.trustedAuthorities.ifPresent(path -> file(path).certificates());
+    settings.trustedAuthorities.ifPresent(this::certificates);
+    Optional<Path> nameless = fileWithEmptyName();
+    if (nameless.isPresent() && provider() == SslProvider.JDK) {
+      throw new InvalidConfigException(
+          nameless.get()
+              + " contains a certificate with an empty subject or issuer, which works only with"
+              + " BoringSSL, a key for RSA, P-256 or P-384, and the key usage digitalSignature;"
+              + " issue the certificate and its CA with a common name");
+    }
     settings.revocationList.ifPresent(path -> file(path).revocationLists());
   }
 
   /** Returns the certificate and key that the files contain, after checking that they belong together. */
   Identity identity(KeyFiles key) {
-    List<X509Certificate> chain = file(key.certificateChain()).certificates();
-    X509Certificate own = chain.get(0);
+    List<ParsedCertificate> chain = certificates(key.certificateChain());
+    X509Certificate own = chain.get(0).fields();
+    if (!Algorithms.isSupported(own.getPublicKey())) {
+      throw new InvalidConfigException(
+          "the certificate in " + key.certificateChain() + " " + Algorithms.UNSUPPORTED_KEY);
+    }
     PrivateKey privateKey = file(key.privateKey()).privateKey(own.getPublicKey());
     if (!belongTogether(privateKey, own.getPublicKey())) {
       throw new InvalidConfigException(
@@ -138,7 +175,7 @@ final class TlsContextFactory {
     String algorithm =
         switch (publicKey.getAlgorithm()) {
           case "EC" -> "SHA256withECDSA";
-          default -> publicKey.getAlgorithm(); // Ed25519 and Ed448 include the hash function
+          default -> publicKey.getAlgorithm(); // Ed25519 includes the hash function
         };
     try {
       byte[] text = {1, 2, 3};
@@ -155,8 +192,7 @@ final class TlsContextFactory {
   }
 
   SslContext server(Identity identity) {
-    SslContextBuilder builder =
-        SslContextBuilder.forServer(identity.key, identity.chain.toArray(X509Certificate[]::new));
+    SslContextBuilder builder = SslContextBuilder.forServer(identity);
     if (settings.clientCertificateRequired) {
       builder.clientAuth(ClientAuth.REQUIRE).trustManager(verifier());
     }
@@ -166,8 +202,7 @@ final class TlsContextFactory {
   SslContext client(Optional<Identity> identity) {
     // The verifier compares the host name itself.
     SslContextBuilder builder = SslContextBuilder.forClient().endpointIdentificationAlgorithm(null);
-    identity.ifPresent(
-        own -> builder.keyManager(own.key, own.chain.toArray(X509Certificate[]::new)));
+    identity.ifPresent(builder::keyManager);
     if (settings.anyServerTrusted) {
       builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
     } else {
@@ -179,7 +214,6 @@ final class TlsContextFactory {
   private SslContext build(SslContextBuilder builder) {
     builder
         .sslProvider(provider())
-        .keyStoreType(keyStoreType())
         .protocols(TlsVersion.javaNames(settings.versionMin, settings.versionMax));
     if (!settings.applicationProtocols.isEmpty()) {
       builder.applicationProtocolConfig(
@@ -198,19 +232,6 @@ final class TlsContextFactory {
       return context;
     } catch (SSLException | IllegalArgumentException e) {
       throw new InvalidConfigException("can't set up TLS: " + e.getMessage());
-    }
-  }
-
-  /**
-   * Returns the type of the key store in which Netty passes the private key to the JDK. The key store exists only in
-   * memory. The type that every Java runtime supports, PKCS#12, derives a key with 10,000 hashes to encrypt the private
-   * key, which takes a tenth of a second in a JVM that has just started.
-   */
-  private static String keyStoreType() {
-    try {
-      return KeyStore.getInstance("JKS").getType();
-    } catch (KeyStoreException notSupported) {
-      return KeyStore.getDefaultType();
     }
   }
 
@@ -236,30 +257,30 @@ final class TlsContextFactory {
   private CertificateVerifier verifier() {
     List<X509CRL> revocationLists =
         settings.revocationList.map(path -> file(path).revocationLists()).orElse(List.of());
-    return new CertificateVerifier(settings, authorities(), revocationLists);
+    return new CertificateVerifier(
+        settings,
+        settings
+            .trustedAuthorities
+            .map(this::certificates)
+            .orElseGet(TlsContextFactory::runtimeAuthorities),
+        revocationLists);
   }
 
-  /** Returns a trust manager for the certificates in the file, or for those of the Java runtime. */
-  private X509TrustManager authorities() {
+  private static List<ParsedCertificate> runtimeAuthorities() {
     try {
-      @Nullable KeyStore trusted = null;
-      if (settings.trustedAuthorities.isPresent()) {
-        trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-        trusted.load(null, null);
-        for (X509Certificate certificate : file(settings.trustedAuthorities.get()).certificates()) {
-          trusted.setCertificateEntry("ca-" + trusted.size(), certificate);
-        }
-      }
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(trusted);
+      factory.init((KeyStore) null);
+      List<ParsedCertificate> authorities = new ArrayList<>();
       for (TrustManager manager : factory.getTrustManagers()) {
-        if (manager instanceof X509TrustManager authorities) {
-          return authorities;
+        if (manager instanceof X509TrustManager runtime) {
+          for (X509Certificate authority : runtime.getAcceptedIssuers()) {
+            authorities.add(ParsedCertificate.of(authority));
+          }
         }
       }
-      throw new InvalidConfigException("the Java runtime can't verify X.509 certificates");
-    } catch (GeneralSecurityException | IOException e) {
+      return authorities;
+    } catch (GeneralSecurityException e) {
       throw new InvalidConfigException("can't load the trusted CAs: " + e.getMessage());
     }
   }

@@ -17,6 +17,11 @@ public final class TlsFailures {
 
   private static final String SEE_LOG = "; its log contains the reason";
 
+  /** Ends the explanation of a failure that the limits of BoringSSL may have caused. */
+  public static final String USE_JDK =
+      ". If only one host has a key for P-521 or Ed25519, or lacks the key usage digitalSignature,"
+          + " start the other with the Java option -Dio.netty.handler.ssl.noOpenSsl=true";
+
   /** Maps parts of the JDK's and BoringSSL's error messages, mostly names of TLS alerts, to explanations. */
   private static final Map<String, String> MEANINGS =
       Map.ofEntries(
@@ -42,14 +47,18 @@ public final class TlsFailures {
               "handshake_failure",
               "the other host refuses the handshake, for example because there is no common cipher"
                   + " suite"
-                  + SEE_LOG),
+                  + SEE_LOG
+                  + USE_JDK),
+          Map.entry(
+              "key_usage_bit_incorrect",
+              "BoringSSL refuses the key usage of the other host's certificate" + USE_JDK),
           // BoringSSL's error for an unencrypted alert where it expects an encrypted message.
           Map.entry(
               "bad_packet_length",
               "the other host aborted the handshake, for example because this host was still"
                   + " starting when a timeout expired"),
           Map.entry("empty client certificate chain", NO_CERTIFICATE),
-          Map.entry("peer_did_not_return_a_certificate", NO_CERTIFICATE));
+          Map.entry("peer_did_not_return_a_certificate", NO_CERTIFICATE + USE_JDK));
 
   private TlsFailures() {}
 

@@ -4,6 +4,7 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,6 +34,7 @@ public final class TlsSettings {
   final List<String> applicationProtocols;
   final Optional<SslProvider> provider;
   final Duration reloadInterval;
+  final InstantSource clock;
   final Optional<String> purpose;
 
   private TlsSettings(Builder builder) {
@@ -50,6 +52,7 @@ public final class TlsSettings {
     cipherSuites = List.copyOf(builder.cipherSuites);
     applicationProtocols = List.copyOf(builder.applicationProtocols);
     provider = Optional.ofNullable(builder.provider);
+    clock = builder.clock;
     reloadInterval = builder.reloadInterval;
     purpose = Optional.ofNullable(builder.purpose);
   }
@@ -87,6 +90,7 @@ public final class TlsSettings {
     private @Nullable SslProvider provider;
     private Duration reloadInterval = Duration.ofSeconds(5);
     private @Nullable String purpose;
+    private InstantSource clock = InstantSource.system();
 
     private Builder() {}
 
@@ -180,8 +184,8 @@ public final class TlsSettings {
     }
 
     /**
-     * Sets the implementation. The default is BoringSSL if its native library can be loaded and none of the configured
-     * certificates has an EdDSA key, and the JDK otherwise.
+     * Sets the implementation. The default is BoringSSL if its native library can be loaded and it supports the
+     * configured certificates, and the JDK otherwise.
      */
     public Builder provider(SslProvider implementation) {
       provider = implementation;
@@ -191,6 +195,12 @@ public final class TlsSettings {
     /** Sets how often the files are checked for changes. Default 5 s. */
     public Builder reloadInterval(Duration interval) {
       reloadInterval = interval;
+      return this;
+    }
+
+    /** Sets the clock with which the dates of other hosts' certificates are compared. */
+    Builder clock(InstantSource source) {
+      clock = source;
       return this;
     }
 

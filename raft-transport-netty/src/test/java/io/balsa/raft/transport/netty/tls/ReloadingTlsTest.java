@@ -101,14 +101,13 @@ final class ReloadingTlsTest {
         "was revoked");
     assertRefused(
         server, authority.settings(expired).provider(provider), "CN=expired", "expired on");
-    // A client chooses no certificate if the server's CAs haven't issued its own.
     assertRefused(
         server,
         stranger
             .settings(stranger.issue("n9"))
             .trustedAuthorities(authority.file())
             .provider(provider),
-        "has no certificate from the CAs that this host trusts");
+        "was issued by CN=stranger-ca, which isn't among the trusted CAs");
     assertRefused(
         server,
         TlsSettings.builder().trustedAuthorities(authority.file()).provider(provider),
@@ -133,7 +132,7 @@ final class ReloadingTlsTest {
     TlsHandshake handshake = new TlsHandshake(load(client), server, "n1");
     assertThat(handshake.serverFailure().orElse("accepted")).contains(reasons);
     assertThat(handshake.clientFailure().orElse("accepted"))
-        .containsPattern("the other host (refuses|requires|reports)");
+        .containsPattern("the other host (refuses|requires|reports|doesn't trust)");
   }
 
   @Test
