@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An HTTP/1.1 connection, which processes one request at a time. Runs on the connection's event loop. */
+/** An HTTP/1.1 connection or HTTP/2 stream, which processes one request at a time. Runs on its event loop. */
 public final class HttpConnection extends ChannelDuplexHandler {
   /** The maximum size of a request's first line, and of its headers, as in etcd. */
-  private static final int HEADER_BYTES_MAX = 1 << 20;
+  public static final int HEADER_BYTES_MAX = 1 << 20;
 
   /*
    * The connection keeps reading while a request is being processed. Otherwise, it wouldn't notice that the client of
@@ -67,7 +67,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private final HttpHandler handler;
   private final int bodyBytesMax;
-  private final IncompleteHeaders incomplete;
+  private final Runnable onDecoded;
   private final MemoryBudget.Reservation memory;
   private final Deque<HttpObject> queued = new ArrayDeque<>();
 
@@ -95,11 +95,19 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private @Nullable ScheduledFuture<?> requestTimeout;
 
   private HttpConnection(
-      HttpHandler handler, int bodyBytesMax, MemoryBudget requests, IncompleteHeaders incomplete) {
-    this.incomplete = incomplete;
+      HttpHandler handler, int bodyBytesMax, MemoryBudget requests, Runnable onDecoded) {
+    this.onDecoded = onDecoded;
     this.memory = requests.open();
     this.handler = handler;
     this.bodyBytesMax = bodyBytesMax;
+  }
+
+  /** Like {@link #addTo}, for the channel of an HTTP/2 stream, whose input is already decoded. */
+  public static void addToStream(
+      ChannelPipeline pipeline, HttpHandler handler, int bodyBytesMax, MemoryBudget requests) {
+    pipeline.addLast(
+        new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS),
+        new HttpConnection(handler, bodyBytesMax, requests, () -> {}));
   }
 
   /** Adds the HTTP/1.1 handlers to a connection. {@code requests} limits the memory of all large requests. */
@@ -112,7 +120,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         .addLast(new BinaryInputCheck())
         .addLast(new HttpServerCodec(decoderConfig()))
         .addLast(new HttpServerKeepAliveHandler())
-        .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete));
+        .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete::onDecoded));
   }
 
   /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
@@ -159,7 +167,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    incomplete.onDecoded();
+    onDecoded.run();
     if (!(message instanceof HttpObject part) || isClosing) {
       ReferenceCountUtil.release(message);
     } else if (isPaused() || !queued.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.balsa.kv.http;
 
 import io.balsa.kv.rpc.ClientId;
+import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -8,6 +9,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -38,7 +40,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,20 +134,21 @@ public final class HttpExchange {
 
   /** Whether the client has presented a certificate. Browsers do so for every page that sends a request. */
   boolean hasClientCertificate() {
-    SslHandler tls = channel.pipeline().get(SslHandler.class);
-    try {
-      return tls != null && tls.engine().getSession().getPeerCertificates().length > 0;
-    } catch (SSLPeerUnverifiedException none) {
-      return false;
-    }
+    return PeerCertificate.of(connection()).isPresent();
+  }
+
+  /** Returns the channel of the socket. With HTTP/2, each request has a child channel of its own. */
+  private Channel connection() {
+    Channel parent = channel.parent();
+    return parent == null || parent instanceof ServerChannel ? channel : parent;
   }
 
   ClientId client() {
-    return ClientId.ofPeer(ClientCertificate.commonName(channel), channel.remoteAddress());
+    return ClientId.ofPeer(ClientCertificate.commonName(connection()), channel.remoteAddress());
   }
 
   boolean isEncrypted() {
-    return channel.pipeline().get(SslHandler.class) != null;
+    return connection().pipeline().get(SslHandler.class) != null;
   }
 
   /** Completes on the event loop if the connection or its input closes before the response is complete. */

@@ -15,7 +15,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 
 /**
- * Serves etcd's JSON API below {@code /v3/}, over HTTP/1.1 and WebSockets. Thread-safe.
+ * Serves etcd's JSON API below {@code /v3/}, over HTTP and WebSockets. Thread-safe.
  *
  * @param threads parses and prints JSON; must discard tasks after its shutdown, instead of throwing an exception
  */

@@ -24,7 +24,6 @@ import io.balsa.kv.server.grpc.InProcessChannel;
 import io.balsa.kv.server.grpc.ReflectionService;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.HttpEndpoint;
-import io.balsa.kv.server.port.HttpPort;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.kv.server.tls.MemberTls;
 import io.balsa.kv.state.ApplyHooks;
@@ -197,7 +196,7 @@ final class TcpFrontend implements Frontend {
 
   private void serveHttp(List<ReservedPort> sockets, HttpHandler handler, ClientLimits limits) {
     if (!sockets.isEmpty()) {
-      HttpPort port = HttpPort.serve(sockets, handler, config.clientPort().jsonBytesMax(), limits);
+      ClientPort port = ClientPort.serveHttp(sockets, config.clientPort(), handler, limits);
       resources.add("the HTTP port", port::close);
     }
   }

@@ -241,6 +241,8 @@ final class TlsClusterTest {
   @Test
   void curlReadsProbesMetricsAndKeys() throws Exception {
     assertThat(curl(0, ada, "/health")).contains("\"health\":\"true\"");
+    assertThat(curl(0, ada, "/version", "-i")).startsWith("HTTP/2 200");
+    assertThat(curl(0, ada, "/version", "-i", "--http1.1")).startsWith("HTTP/1.1 200");
     assertThat(curl(0, ada, "/metrics")).contains("etcd_server_has_leader");
     assertThat(curl(0, ada, "/v3/kv/put", "-d", "{\"key\":\"Y3VybA==\"}")).contains("revision");
   }

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the {@link ClientLimits} to the calls of a gRPC connection: refuses calls above the limit, delays large
- * requests, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC.
+ * requests, and cancels calls without progress. Located between the HTTP/2 decoder and gRPC, from which it
+ * diverts plain HTTP requests.
  * Runs on the connection's event loop.
  */
 final class CallGuard extends Http2FrameListenerDecorator {
@@ -30,6 +31,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
   private final OpenCalls calls;
   private final RequestGate requests;
   private final ResponseMonitor responses;
+  private final HttpStreams http;
 
   /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
   private final IncompleteHeaders incomplete;
@@ -43,7 +45,8 @@ final class CallGuard extends Http2FrameListenerDecorator {
       Http2ConnectionHandler handler,
       Http2FrameListener grpc,
       ClientLimits limits,
-      OpenCalls calls) {
+      OpenCalls calls,
+      HttpStreams.Service service) {
     super(grpc);
     this.handler = handler;
     this.connection = handler.connection();
@@ -52,10 +55,16 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.incomplete = new IncompleteHeaders(limits.memory().requests());
     this.requests = new RequestGate(this, handler, grpc, limits);
     this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
+    this.http = new HttpStreams(this, handler, limits, service);
   }
 
-  static void install(Http2ConnectionHandler handler, ClientLimits limits, OpenCalls calls) {
-    CallGuard guard = new CallGuard(handler, handler.decoder().frameListener(), limits, calls);
+  static void install(
+      Http2ConnectionHandler handler,
+      ClientLimits limits,
+      OpenCalls calls,
+      HttpStreams.Service service) {
+    CallGuard guard =
+        new CallGuard(handler, handler.decoder().frameListener(), limits, calls, service);
     handler.decoder().frameListener(guard);
     handler
         .connection()
@@ -70,6 +79,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
               public void onStreamClosed(Http2Stream stream) {
                 calls.onClosed();
                 guard.requests.onClosed(stream);
+                guard.http.onClosed(stream);
               }
             });
   }
@@ -93,7 +103,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (admit(ctx, streamId)) {
+    if (admit(ctx, streamId, headers, endOfStream)) {
       listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
     }
   }
@@ -109,14 +119,15 @@ final class CallGuard extends Http2FrameListenerDecorator {
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (admit(ctx, streamId)) {
+    if (admit(ctx, streamId, headers, endOfStream)) {
       listener.onHeadersRead(
           ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
     }
   }
 
-  /** Returns false if the call is refused. */
-  private boolean admit(ChannelHandlerContext ctx, int streamId) {
+  /** Returns false if the call is refused, or if it is a plain HTTP request. */
+  private boolean admit(
+      ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean endOfStream) {
     incomplete.onDecoded();
     if (context == null) {
       context = ctx;
@@ -131,7 +142,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       cancel(ctx, stream, Reason.TOO_MANY_CALLS);
       return false;
     }
-    return true;
+    return !http.takesHeaders(ctx, stream, headers, endOfStream);
   }
 
   @Override
@@ -140,8 +151,11 @@ final class CallGuard extends Http2FrameListenerDecorator {
       throws Http2Exception {
     incomplete.onDecoded();
     Http2Stream stream = connection.stream(streamId);
-    return stream == null
-        ? listener.onDataRead(ctx, streamId, data, padding, endOfStream)
+    if (stream == null) {
+      return listener.onDataRead(ctx, streamId, data, padding, endOfStream);
+    }
+    return http.takesData(stream, data, endOfStream)
+        ? padding
         : requests.onData(ctx, stream, data, padding, endOfStream);
   }
 

@@ -1,6 +1,5 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.http.HttpConnection;
 import io.balsa.kv.http.HttpHandler;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.port.ClientLimits;
@@ -20,7 +19,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 
-/** Serves gRPC and HTTP/1.1 on the same sockets. Opened and closed once, by the thread that runs the server. */
+/** Serves gRPC and HTTP on the same sockets. Opened and closed once, by the thread that runs the server. */
 public final class ClientPort implements AutoCloseable {
   /** The maximum size of a call's headers, as in etcd. */
   private static final int HEADER_BYTES_MAX = 16 << 20;
@@ -88,9 +87,26 @@ public final class ClientPort implements AutoCloseable {
       List<ServerServiceDefinition> services,
       HttpHandler http,
       ClientLimits limits) {
-    int bodyBytesMax = settings.jsonBytesMax();
     EventLoopGroup acceptor = eventLoops(1, "kv-accept");
     EventLoopGroup workers = eventLoops(ClientLimits.WORKERS, "kv-client");
+    return start(sockets, settings, services, http, limits, acceptor, workers);
+  }
+
+  /** Like {@link #serve}, but without gRPC services and with one thread, for example for metrics and health checks. */
+  public static ClientPort serveHttp(
+      List<ReservedPort> sockets, Settings settings, HttpHandler http, ClientLimits limits) {
+    EventLoopGroup thread = eventLoops(1, "kv-http-port");
+    return start(sockets, settings, List.of(), http, limits, thread, thread);
+  }
+
+  private static ClientPort start(
+      List<ReservedPort> sockets,
+      Settings settings,
+      List<ServerServiceDefinition> services,
+      HttpHandler http,
+      ClientLimits limits,
+      EventLoopGroup acceptor,
+      EventLoopGroup workers) {
     OpenCalls calls = new OpenCalls(limits);
     calls.startChecks(workers.next());
     NettyServerBuilder builder =
@@ -106,13 +122,7 @@ public final class ClientPort implements AutoCloseable {
             .withChildOption(ChannelOption.SO_KEEPALIVE, null)
             .withChildOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
             .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-            .protocolNegotiator(
-                new PortMultiplexer(
-                    pipeline ->
-                        HttpConnection.addTo(
-                            pipeline, http, bodyBytesMax, limits.memory().requests()),
-                    limits,
-                    calls))
+            .protocolNegotiator(new PortMultiplexer(http, settings.jsonBytesMax(), limits, calls))
             // Disables gRPC's handshake timeout, because HTTP/1.1 connections never complete that
             // handshake. PrefaceDetector closes connections on which the client sends nothing.
             .handshakeTimeout(365, TimeUnit.DAYS)

@@ -1,5 +1,8 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.http.HttpConnection;
+import io.balsa.kv.http.HttpHandler;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.HandshakeLogger;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
@@ -8,10 +11,11 @@ import io.grpc.netty.InternalProtocolNegotiators;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelPipeline;
 import io.netty.util.AsciiString;
+import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * Lets gRPC and HTTP/1.1 share a port, with and without TLS. Adds a {@link TlsInstaller} and a {@link PrefaceDetector}
+ * Lets gRPC and HTTP share a port, with and without TLS. Adds a {@link TlsInstaller} and a {@link PrefaceDetector}
  * to the pipeline, in front of gRPC's negotiation. Thread-safe.
  */
 final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegotiator {
@@ -19,11 +23,17 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
       InternalProtocolNegotiators.serverPlaintext();
   private final HandshakeLogger handshakes = new HandshakeLogger();
   private final Consumer<ChannelPipeline> http1;
+  private final HttpStreams.Service http2;
   private final ClientLimits limits;
   private final OpenCalls calls;
 
-  PortMultiplexer(Consumer<ChannelPipeline> http1, ClientLimits limits, OpenCalls calls) {
-    this.http1 = http1;
+  PortMultiplexer(HttpHandler http, int bodyBytesMax, ClientLimits limits, OpenCalls calls) {
+    MemoryBudget requests = limits.memory().requests();
+    this.http1 = pipeline -> HttpConnection.addTo(pipeline, http, bodyBytesMax, requests);
+    this.http2 =
+        new HttpStreams.Service(
+            pipeline -> HttpConnection.addToStream(pipeline, http, bodyBytesMax, requests),
+            new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
     this.calls = calls;
   }
@@ -35,7 +45,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler handler) {
-    CallGuard.install(handler, limits, calls);
+    CallGuard.install(handler, limits, calls, http2);
     return new TlsInstaller(handshakes, new PrefaceDetector(grpc.newHandler(handler), http1));
   }
 

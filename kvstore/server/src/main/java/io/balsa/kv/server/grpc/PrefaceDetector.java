@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects whether a connection uses gRPC or HTTP/1.1 by the first bytes that the client sends. Runs on the connection's
+ * Detects whether a connection uses HTTP/2 or HTTP/1.1 by the first bytes that the client sends. Runs on the connection's
  * event loop.
  */
 public final class PrefaceDetector extends ByteToMessageDecoder {

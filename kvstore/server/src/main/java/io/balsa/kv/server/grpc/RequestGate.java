@@ -25,7 +25,7 @@ final class RequestGate {
    */
 
   /** Messages up to this size reserve no memory, because they need no more than the call itself. */
-  private static final int UNCOUNTED_BYTES = 16 << 10;
+  static final int UNCOUNTED_BYTES = 16 << 10;
 
   /** The number of copies of a large request: in gRPC's buffers, the message, the command, and the write batch. */
   private static final int COPIES = 4;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 
-/** The HTTP/1.1 endpoints of a member. Thread-safe. */
+/** The HTTP endpoints of a member. Thread-safe. */
 public final class HttpEndpoint {
   private static final int THREADS = 2;
 

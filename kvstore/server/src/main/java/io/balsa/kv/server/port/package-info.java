@@ -1,4 +1,4 @@
-/** The listening sockets for clients, their TLS and limits, and the ports that serve only HTTP/1.1. */
+/** The listening sockets for clients, their TLS and limits, and their HTTP endpoints. */
 @NullMarked
 package io.balsa.kv.server.port;
 

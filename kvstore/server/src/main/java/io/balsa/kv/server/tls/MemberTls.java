@@ -20,11 +20,8 @@ import java.util.stream.Stream;
  * a certificate can't be generated. Stateless.
  */
 public final class MemberTls {
-  /**
-   * The protocols of the client port, in order of preference. A client that offers both isn't a gRPC client, and the
-   * port serves such clients only over HTTP/1.1.
-   */
-  private static final List<String> CLIENT_PROTOCOLS = List.of("http/1.1", "h2");
+  /** The protocols of the client ports, in order of preference. Proxies offer both, and need HTTP/2 for gRPC. */
+  private static final List<String> CLIENT_PROTOCOLS = List.of("h2", "http/1.1");
 
   private MemberTls() {}
 

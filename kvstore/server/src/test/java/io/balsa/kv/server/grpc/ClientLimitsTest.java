@@ -19,7 +19,6 @@ import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.server.port.ClientLimits;
 import io.balsa.kv.server.port.ConnectionLimit;
-import io.balsa.kv.server.port.HttpPort;
 import io.balsa.kv.server.port.ListenerTls;
 import io.balsa.kv.server.port.ReservedPort;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
@@ -208,8 +207,11 @@ final class ClientLimitsTest {
     ReservedPort httpSocket = bind();
     ReservedPort metricsSocket = bind();
     HttpRoutes routes = new HttpRoutes();
-    HttpPort http = HttpPort.serve(List.of(httpSocket), routes, MIB, limits);
-    HttpPort metrics = HttpPort.serve(List.of(metricsSocket), routes, MIB, limits.forMonitoring());
+    Duration hour = Duration.ofHours(1);
+    ClientPort.Settings settings = new ClientPort.Settings(MIB, 100, hour, hour, hour);
+    ClientPort http = ClientPort.serveHttp(List.of(httpSocket), settings, routes, limits);
+    ClientPort metrics =
+        ClientPort.serveHttp(List.of(metricsSocket), settings, routes, limits.forMonitoring());
     assertThat(requests.open().tryExtend(6 * MIB)).isTrue();
     try (Socket upload = connect(httpSocket);
         RawHttp2Client second = new RawHttp2Client(socket.address());

@@ -58,14 +58,24 @@ final class RawHttp2Client implements AutoCloseable {
 
   /** Starts a gRPC call without sending a request. */
   void startCall(int stream, String path) throws IOException {
+    startRequest(stream, "POST", path, "application/grpc");
+  }
+
+  void startRequest(int stream, String method, String path, String contentType) throws IOException {
     ByteArrayOutputStream headers = new ByteArrayOutputStream();
     String[] fields = {
-      ":method", "POST",
-      ":scheme", "http",
-      ":path", path,
-      ":authority", "test",
-      "content-type", "application/grpc",
-      "te", "trailers"
+      ":method",
+      method,
+      ":scheme",
+      "http",
+      ":path",
+      path,
+      ":authority",
+      "test",
+      "content-type",
+      contentType,
+      "te",
+      "trailers"
     };
     for (int i = 0; i < fields.length; i += 2) {
       headers.write(0); // A literal field that isn't added to the dynamic table.
