@@ -33,6 +33,8 @@ public final class CallFailure {
               "KEY_USAGE_BIT_INCORRECT",
               "BoringSSL refuses the key usage of the member's certificate" + TlsFailures.USE_JDK),
           new Explanation(
+              "ALERT_INTERNAL_ERROR", "the member aborted the TLS handshake" + TlsFailures.USE_JDK),
+          new Explanation(
               "BAD_CERTIFICATE",
               "the member requires another client certificate: check --cert and --key"),
           new Explanation(

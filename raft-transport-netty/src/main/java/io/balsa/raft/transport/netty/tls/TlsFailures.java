@@ -52,6 +52,9 @@ public final class TlsFailures {
           Map.entry(
               "key_usage_bit_incorrect",
               "BoringSSL refuses the key usage of the other host's certificate" + USE_JDK),
+          // The JDK sends this alert if the client supports no signature with its key.
+          Map.entry(
+              "alert_internal_error", "the other host aborted the handshake" + SEE_LOG + USE_JDK),
           // BoringSSL's error for an unencrypted alert where it expects an encrypted message.
           Map.entry(
               "bad_packet_length",
