@@ -44,6 +44,17 @@ enum KnownDifference {
               && isInvalidJson(operation, balsa)
               && etcd.text().equals(JsonTransport.EMPTY_RESPONSE)),
 
+  /** A fault of Go's protobuf library before 1.36.12. */
+  TEXT_AFTER_NUMBER(
+      "a quoted number that is followed by other text is refused; etcd reads `\"1,000\"` as 1",
+      (operation, etcd, balsa) ->
+          isInvalidJson(operation, balsa)
+              && balsa.text().contains("must be an integer")
+              && operation.spelling().fault() == Spelling.Fault.SYNTAX
+              && operation
+                  .jsonText()
+                  .matches("(?s).*:\\s*\"(\\\\u00..|[-\\d])[-+.\\deE]*[ ,:;'{}\\[\\]].*")),
+
   /** Counted by {@link ServerPair}, which then opens new streams, because etcd's next ids would differ. */
   WATCH_ID_AFTER_COMPACTION(
       "the id of a watch that was cancelled by compaction can be reused, as after any other cancellation; in etcd it stays in use"

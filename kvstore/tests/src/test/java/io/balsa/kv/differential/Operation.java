@@ -36,14 +36,15 @@ record Operation(Rpc call, Message request, int stream, Spelling spelling) {
     return RandomJson.write(request, spelling);
   }
 
+  String jsonText() {
+    return new String(json(), StandardCharsets.ISO_8859_1);
+  }
+
   /** Returns the call and its request in protobuf's text format, with readable symbols. */
   @Override
   public String toString() {
     String where = call == Rpc.WATCH ? " on stream " + stream : "";
-    String json =
-        spelling.equals(Spelling.DEFAULT)
-            ? ""
-            : " as " + shorten(new String(json(), StandardCharsets.ISO_8859_1));
+    String json = spelling.equals(Spelling.DEFAULT) ? "" : " as " + shorten(jsonText());
     return call + where + " {" + text(request) + "}" + json;
   }
 

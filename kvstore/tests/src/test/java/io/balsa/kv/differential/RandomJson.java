@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.balsa.kv.differential.Spelling.Fault;
+import io.balsa.kv.proto.RangeRequest;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,9 +35,13 @@ final class RandomJson {
   private final RandomFields random;
   private final Fault fault;
 
-  private RandomJson(Spelling spelling) {
+  /** False if {@link KnownDifference#TEXT_AFTER_NUMBER} could make only etcd execute a write. */
+  private final boolean quotesNumbers;
+
+  private RandomJson(Message request, Spelling spelling) {
     this.random = new RandomFields(new Random(spelling.seed()));
     this.fault = spelling.fault();
+    this.quotesNumbers = fault != Fault.SYNTAX || request instanceof RangeRequest;
   }
 
   private static List<String> values(String table) {
@@ -44,7 +49,7 @@ final class RandomJson {
   }
 
   static byte[] write(Message request, Spelling spelling) {
-    return new RandomJson(spelling).body(request).getBytes(StandardCharsets.ISO_8859_1);
+    return new RandomJson(request, spelling).body(request).getBytes(StandardCharsets.ISO_8859_1);
   }
 
   private String body(Message request) {
@@ -133,7 +138,8 @@ final class RandomJson {
             ? string(constant.getName())
             : number(constant.getNumber());
       }
-      case INT64, UINT64 -> random.oneIn(2) ? string(number((Long) value)) : number((Long) value);
+      case INT64, UINT64 ->
+          random.oneIn(2) && quotesNumbers ? string(number((Long) value)) : number((Long) value);
       default -> value.toString();
     };
   }

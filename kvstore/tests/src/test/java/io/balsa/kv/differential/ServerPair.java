@@ -120,12 +120,12 @@ final class ServerPair implements AutoCloseable {
   }
 
   private Optional<Difference> execute(int step, Operation operation) {
+    Operation sent =
+        operation.withRequest(Symbols.resolve(operation.request(), newest, compacted, Map.of()));
     CallResult etcdResponse = etcd.execute(operation, newest, compacted);
     CallResult balsaResponse = balsa.execute(operation, newest, compacted);
     if (operation.call() == Rpc.COMPACT && etcdResponse.isOk()) {
-      CompactionRequest resolved =
-          (CompactionRequest) Symbols.resolve(operation.request(), newest, compacted, Map.of());
-      compacted = resolved.getRevision();
+      compacted = ((CompactionRequest) sent.request()).getRevision();
     }
     newest = Math.max(newest, revision(etcdResponse.body()));
     CallResult etcds = ResultNormalizer.normalize(etcdResponse, balsaResponse);
@@ -138,8 +138,8 @@ final class ServerPair implements AutoCloseable {
       return Optional.empty();
     }
     return acceptKnown(
-        KnownDifference.find(operation, etcds, balsas),
-        new Difference(step, operation.toString(), etcds.toString(), balsas.toString()));
+        KnownDifference.find(sent, etcds, balsas),
+        new Difference(step, sent.toString(), etcds.toString(), balsas.toString()));
   }
 
   private Optional<Difference> acceptKnown(Optional<KnownDifference> known, Difference difference) {
