@@ -290,11 +290,18 @@ final class GatewayDifferentialTest {
     assertThat(balsaReply.status())
         .as("%s: %s", what, balsaReply.body())
         .isEqualTo(etcdReply.status());
-    assertThat(withoutIds(balsaReply.body())).as(what).isEqualTo(withoutIds(etcdReply.body()));
+    assertThat(withoutIds(balsaReply.body()))
+        .as(what)
+        .isEqualTo(withoutIds(compact(etcdReply.body())));
   }
 
   private static void assertSameNextLine(Curl.Lines etcds, Curl.Lines balsas) throws Exception {
-    assertThat(withoutIds(balsas.next())).isEqualTo(withoutIds(etcds.next()));
+    assertThat(withoutIds(balsas.next())).isEqualTo(withoutIds(compact(etcds.next())));
+  }
+
+  /** Go's protobuf library writes a space after each comma in some builds of etcd, depending on a hash of the binary. */
+  private static String compact(String json) {
+    return JsonParser.parseString(json).toString();
   }
 
   private static String withoutIds(String body) {
