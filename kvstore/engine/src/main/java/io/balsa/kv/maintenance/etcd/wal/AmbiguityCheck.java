@@ -18,6 +18,7 @@ import io.balsa.kv.state.auth.AuthCommands;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.auth.Permissions;
+import io.balsa.kv.state.rows.Alarm;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -43,19 +44,20 @@ final class AmbiguityCheck {
   /** By user, the leases in the database's history that had a key which the user may not write. */
   private final Map<String, Set<Long>> foreignLeases = new HashMap<>();
 
-  private final Set<Long> fullMembers = new HashSet<>();
+  private final Set<Alarm> alarms = new HashSet<>();
   private AuthState auth;
 
   AmbiguityCheck(EtcdDatabase database) throws IOException {
     this.database = database;
     this.auth = database.readAuth();
-    database.readAlarms().stream()
-        .filter(alarm -> alarm.type() == AlarmType.NOSPACE)
-        .forEach(alarm -> fullMembers.add(alarm.memberId()));
+    alarms.addAll(database.readAlarms());
   }
 
   /** Describes the next command of the log if it may be ambiguous. */
   Optional<String> next(KvCommand command) throws IOException {
+    if (isAmbiguousDuringAlarm(command)) {
+      return Optional.of("a request with limited permissions during an alarm");
+    }
     Optional<String> ambiguity =
         switch (command.getBodyCase()) {
           case TXN ->
@@ -104,16 +106,29 @@ final class AmbiguityCheck {
   }
 
   private void followAlarm(AlarmRequest request) {
-    if (request.getAlarm() == AlarmType.NOSPACE) {
-      switch (request.getAction()) {
-        case ACTIVATE -> fullMembers.add(request.getMemberID());
-        case DEACTIVATE -> fullMembers.remove(request.getMemberID());
-        case GET, UNRECOGNIZED -> {}
-      }
+    Alarm alarm = new Alarm(request.getMemberID(), request.getAlarm(), Alarm.RaisedBy.OPERATOR);
+    switch (request.getAction()) {
+      case ACTIVATE -> alarms.add(alarm);
+      case DEACTIVATE -> alarms.remove(alarm);
+      case GET, UNRECOGNIZED -> {}
     }
   }
 
-  /** Older releases don't check nested transactions, nor the lease and the previous value of a put. */
+  /** Releases differ in how they combine alarms and permissions. */
+  private boolean isAmbiguousDuringAlarm(KvCommand command) {
+    if (alarms.isEmpty() || !auth.enabled()) {
+      return false;
+    }
+    return command.hasLeaseRevoke()
+        ? !isRoot(command.getCaller())
+        : hasSpace(command) && !isAllowed(command);
+  }
+
+  private boolean isRoot(Caller caller) {
+    return succeeds(() -> Permissions.of(auth, caller).requireRoot());
+  }
+
+  /** Releases differ in their rules for nested transactions, and for the lease and the previous value of a put. */
   private boolean isAmbiguousTxn(KvCommand command) throws IOException {
     TxnRequest.Builder checked = command.getTxn().toBuilder().clearSuccess().clearFailure();
     for (RequestOp op : ops(command.getTxn()).toList()) {
@@ -163,11 +178,9 @@ final class AmbiguityCheck {
     return leases;
   }
 
-  /** Newer releases don't check root's auth revision when it revokes a lease. */
+  /** Releases differ in the auth revision that root needs to revoke a lease. */
   private boolean isOutdatedRoot(Caller caller) {
-    return auth.enabled()
-        && caller.getAuthRevision() < auth.revision()
-        && succeeds(() -> Permissions.of(auth, caller).requireRoot());
+    return auth.enabled() && caller.getAuthRevision() < auth.revision() && isRoot(caller);
   }
 
   /**
@@ -191,8 +204,13 @@ final class AmbiguityCheck {
 
   /** Applies the rules of the newest release, except those about the keys of leases. */
   private boolean isAllowed(KvCommand command) {
-    return (fullMembers.isEmpty() || SpaceCost.of(command) == 0)
+    return hasSpace(command)
         && (!auth.enabled() || succeeds(() -> CommandAuthorizer.check(command, auth, NO_KEYS)));
+  }
+
+  private boolean hasSpace(KvCommand command) {
+    return SpaceCost.of(command) == 0
+        || alarms.stream().noneMatch(alarm -> alarm.type() == AlarmType.NOSPACE);
   }
 
   private static boolean mayWrite(Permissions user, List<ByteString> keys) {
