@@ -50,15 +50,26 @@ final class ApiClient {
 
   /** Changes an object by a merge patch. Throws unless the API server confirms it. */
   void patch(String path, String json, Duration timeout) throws IOException {
+    var unused = write("PATCH", path, "application/merge-patch+json", json, timeout);
+  }
+
+  /** Creates an object and returns it. Throws unless the API server confirms it. */
+  String create(String path, String json) throws IOException {
+    return write("POST", path, "application/json", json, TIMEOUT);
+  }
+
+  private String write(String method, String path, String type, String json, Duration timeout)
+      throws IOException {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(server + path))
             .timeout(timeout)
-            .header("Content-Type", "application/merge-patch+json")
-            .method("PATCH", HttpRequest.BodyPublishers.ofString(json))
+            .header("Content-Type", type)
+            .method(method, HttpRequest.BodyPublishers.ofString(json))
             .build();
-    var response = Await.result(() -> http.send(request, HttpResponse.BodyHandlers.discarding()));
-    if (response.statusCode() != 200) {
+    var response = Await.result(() -> http.send(request, HttpResponse.BodyHandlers.ofString()));
+    if (response.statusCode() / 100 != 2) {
       throw new IOException("HTTP " + response.statusCode());
     }
+    return response.body();
   }
 }

@@ -45,7 +45,7 @@ final class ControlPlane implements AutoCloseable {
     this.kubectl = new Kubectl(programs.get(KubernetesPrograms.KUBECTL), spec);
   }
 
-  private static String localUrl(int port) {
+  static String localUrl(int port) {
     return "https://" + FreePorts.HOST + ":" + port;
   }
 

@@ -29,11 +29,12 @@ import picocli.CommandLine.Spec;
     customSynopsis = {
       "kubernetes [--nodes=N] [--members=N] [--port=P] [--dir=DIR] [--fresh] [-- API SERVER FLAGS]",
       "       kubernetes faults",
-      "       kubernetes migrate"
+      "       kubernetes migrate",
+      "       kubernetes swap"
     },
     mixinStandardHelpOptions = true,
     version = "Balsa 0.1.0-SNAPSHOT",
-    subcommands = {FaultsCommand.class, MigrateCommand.class},
+    subcommands = {FaultsCommand.class, MigrateCommand.class, SwapCommand.class},
     footer = {
       "",
       "Needs kube-apiserver, kube-controller-manager, kube-scheduler and kubectl, and kwok for"

@@ -49,6 +49,14 @@ record KubernetesPrograms(Map<String, Path> paths) {
     return new KubernetesPrograms(paths);
   }
 
+  /** Like {@link #find()}, for the API server alone. */
+  static KubernetesPrograms findApiServer() {
+    Path path =
+        locate(API_SERVER)
+            .orElseThrow(() -> new HarnessException(instructions(List.of(API_SERVER))));
+    return new KubernetesPrograms(Map.of(API_SERVER, path));
+  }
+
   private static Optional<Path> locate(String name) {
     return Optional.ofNullable(System.getenv(ASSETS_VARIABLE))
         .filter(dir -> !dir.isEmpty())

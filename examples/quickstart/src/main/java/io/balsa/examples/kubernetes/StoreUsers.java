@@ -32,15 +32,19 @@ final class StoreUsers {
     List<String> endpoint = List.of(FreePorts.HOST + ":" + member.clientPort());
     try (StoreClient client = StoreClient.builder(endpoint).tls(root).timeout(TIMEOUT).build()) {
       AuthBlockingStub auth = client.auth();
-      if (auth.authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()) {
-        return;
+      if (!auth.authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()) {
+        enable(auth);
       }
-      addUser(auth, ROOT);
-      addUser(auth, API_SERVER);
-      grant(auth, KeySpan.ofPrefix("/registry/"));
-      grant(auth, KeySpan.of("compact_rev_key"));
-      auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
+  }
+
+  /** Like {@link #create}, for a new store. Also works with etcd 3.4, which doesn't report the status. */
+  static void enable(AuthBlockingStub auth) {
+    addUser(auth, ROOT);
+    addUser(auth, API_SERVER);
+    grant(auth, KeySpan.ofPrefix("/registry/"));
+    grant(auth, KeySpan.of("compact_rev_key"));
+    auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
   /** Adds a user without a password, and a role with the same name. */

@@ -47,11 +47,13 @@ public final class Cluster implements AutoCloseable {
   private final ExitHook exitHook = new ExitHook("close-cluster", this::endMembers);
   private final List<ClusterMember> allMembers = new CopyOnWriteArrayList<>();
   private final List<ClusterMember> members = new CopyOnWriteArrayList<>();
+  private volatile Optional<ServerProgram> program;
   private volatile boolean keepsFiles;
   private volatile boolean closed;
 
   private Cluster(Builder settings) {
     this.settings = settings;
+    this.program = settings.program;
     this.dir = settings.dir.orElseGet(() -> Trees.temporary("balsa-"));
     this.keepsFiles = settings.dir.isPresent();
   }
@@ -148,7 +150,12 @@ public final class Cluster implements AutoCloseable {
   }
 
   Optional<ServerProgram> program() {
-    return settings.program;
+    return program;
+  }
+
+  /** Uses another program for later starts of the processes, with the same flags and directories. */
+  public void replaceProgram(ServerProgram replacement) {
+    program = Optional.of(replacement);
   }
 
   Duration callTimeout() {
