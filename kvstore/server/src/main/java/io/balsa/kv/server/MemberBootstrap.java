@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import com.google.common.base.Throwables;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
@@ -13,9 +14,11 @@ import io.balsa.kv.proto.members.MembersResponse;
 import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.directory.MemberIdentity;
+import io.balsa.kv.server.peer.PeerHttp;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.raft.spi.RaftRuntime;
+import java.net.ProtocolException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -188,18 +191,28 @@ final class MemberBootstrap {
         .toList();
   }
 
-  /** Queries all other members in parallel and returns the successful responses. */
+  /**
+   * Queries all other members in parallel and returns the successful responses.
+   *
+   * @throws StartupException if only etcd responds
+   */
   private List<MembersResponse> queryOthers(boolean linearizable, Duration timeout) {
     List<CompletableFuture<MembersResponse>> queries =
         others().stream().map(url -> peerPorts.requestMembers(url, linearizable, timeout)).toList();
     List<MembersResponse> answers = new ArrayList<>();
+    boolean hasMetEtcd = false;
     for (CompletableFuture<MembersResponse> answer : queries) {
       await(runtime, answer, timeout); // Unlike join, this reacts to an interrupt.
       try {
         answers.add(runtime.join(answer));
       } catch (CompletionException e) {
         log.debug("can't query the member list of a peer", e);
+        hasMetEtcd |= Throwables.getRootCause(e) instanceof ProtocolException;
       }
+    }
+    if (hasMetEtcd && answers.isEmpty()) {
+      throw new StartupException(
+          "a peer at " + others() + " runs etcd or another HTTP server. " + PeerHttp.ETCD_ADVICE);
     }
     return answers;
   }

@@ -320,7 +320,7 @@ public final class NettyTransport implements Transport {
   /**
    * Sends a query from a process that isn't a peer, over a new connection. The host answers through
    * {@link UnknownPeerHandler#answer}. The future fails with an {@link java.io.IOException} if no answer arrives in
-   * time.
+   * time. Its root cause is a {@link java.net.ProtocolException} if an HTTP server has answered.
    *
    * @param address one address of an {@linkplain #setEndpoint endpoint}
    * @param tls empty for a connection without encryption

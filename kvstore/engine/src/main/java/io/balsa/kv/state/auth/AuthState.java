@@ -122,13 +122,13 @@ public final class AuthState {
         user, name -> Permissions.of(users.getOrDefault(name, UserRow.getDefaultInstance()), this));
   }
 
-  /** Removes the revisions from which callers are trusted, which etcd's database doesn't contain. */
-  AuthState asImported() {
+  /** Trusts only callers of the current revision, because etcd doesn't record when a password has changed. */
+  public AuthState asImported() {
     TreeMap<String, UserRow> imported = new TreeMap<>(users);
     imported.replaceAll(
         (name, row) ->
             row.getTrustedFrom() == 0 ? row : row.toBuilder().clearTrustedFrom().build());
-    return new AuthState(settings.toBuilder().clearTrustedFrom().build(), imported, roles);
+    return new AuthState(settings.toBuilder().setTrustedFrom(revision()).build(), imported, roles);
   }
 
   AuthState withEnabled() {

@@ -12,6 +12,7 @@ import io.balsa.kv.maintenance.etcd.EtcdDatabase.StoredEvent;
 import io.balsa.kv.maintenance.snapshot.SnapshotException;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
+import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -124,6 +125,10 @@ final class EtcdSnapshotTest {
         .containsExactlyInAnyOrder(3600L, 7200L, 86400L);
     assertThat(state.auth().enabled()).isTrue();
     assertThat(state.auth().revision()).isGreaterThan(5);
+    Caller.Builder ada = Caller.newBuilder().setUser("ada");
+    assertThat(state.auth().trusts(ada.setAuthRevision(state.auth().revision()).build())).isTrue();
+    assertThat(state.auth().trusts(ada.setAuthRevision(state.auth().revision() - 1).build()))
+        .isFalse();
     assertThat(state.auth().users()).containsOnlyKeys("ada", "root");
     assertThat(state.auth().user("ada").orElseThrow().getRolesList()).containsExactly("reader");
     assertThat(state.auth().role("reader").orElseThrow().getKeyPermissionCount()).isEqualTo(1);

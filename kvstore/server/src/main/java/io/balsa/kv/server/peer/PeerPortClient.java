@@ -22,7 +22,9 @@ public final class PeerPortClient {
   public CompletableFuture<MembersResponse> requestMembers(
       URI peer, boolean linearizable, Duration timeout) {
     return request(
-        peer, MembersRequest.newBuilder().setLinearizable(linearizable).build(), timeout);
+        peer,
+        MembersRequest.newBuilder().setLinearizable(linearizable).setLineEnd("\n").build(),
+        timeout);
   }
 
   /** Replaces a member and returns the new member list. Fails if no confirmation arrives in time. Idempotent. */

@@ -4,7 +4,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
+import java.net.ProtocolException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +77,11 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
     int claimed = in.getInt(FrameLayout.HEADER_CRC_OFFSET);
     int computed = FrameLayout.crcOf(in.slice(0, FrameLayout.HEADER_CRC_OFFSET));
     if (claimed != computed) {
+      if (new String(header, StandardCharsets.ISO_8859_1).startsWith("HTTP/1.")) {
+        throw new WireFormatException(
+            "the other host is an HTTP server, such as etcd, and doesn't run Balsa",
+            new ProtocolException("an HTTP response"));
+      }
       if (header[0] == TLS_HANDSHAKE && header[1] == TLS_MAJOR_VERSION) {
         throw new WireFormatException(
             "the other host uses TLS, but this port doesn't; enable TLS on both hosts or on none");
