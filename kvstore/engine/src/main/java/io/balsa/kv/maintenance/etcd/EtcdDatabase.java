@@ -126,7 +126,7 @@ public final class EtcdDatabase {
       Role role = parse(roleRows.get(), Role.parser(), "a role");
       roles.put(role.getName().toStringUtf8(), role);
     }
-    return AuthState.of(settings.build(), users, roles).asImported();
+    return AuthState.of(settings.build(), users, roles);
   }
 
   public List<Alarm> readAlarms() throws IOException {

@@ -25,7 +25,7 @@ public final class EtcdImport {
   public static void run(EtcdDatabase database, StateImporter state, Progress progress)
       throws IOException {
     Compaction compaction = database.readCompaction();
-    state.setAuth(database.readAuth());
+    state.setAuth(database.readAuth().asImported());
     database.readLeases(state::addLease);
     EtcdImport imported = new EtcdImport(progress, database.bytes());
     database.readHistory(
