@@ -79,9 +79,8 @@ public final class CommandAuthorizer {
   }
 
   private static Permissions permissions(KvCommand command, AuthState auth) {
-    if (command.getFromEtcd()) { // etcd checks the revision only for changes of keys.
-      return Permissions.of(
-          auth, command.getCaller().toBuilder().setAuthRevision(auth.revision()).build());
+    if (command.getFromEtcd()) {
+      return Permissions.ofEtcdCaller(auth, command.getCaller());
     }
     return Permissions.of(auth, command.hasCaller() ? command.getCaller() : null);
   }

@@ -75,6 +75,11 @@ public final class Permissions {
     return auth.permissionsOf(caller.getUser());
   }
 
+  /** Returns the permissions of a caller in etcd's log. They don't depend on the caller's auth revision. */
+  public static Permissions ofEtcdCaller(AuthState auth, Caller caller) {
+    return of(auth, caller.toBuilder().setAuthRevision(auth.revision()).build());
+  }
+
   /** A user with the role {@code root} has all permissions, even if that role isn't stored. */
   public static Permissions of(UserRow row, AuthState auth) {
     List<String> roles = row.getUser().getRolesList();

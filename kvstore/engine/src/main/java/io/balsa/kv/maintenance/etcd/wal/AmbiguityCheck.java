@@ -125,7 +125,7 @@ final class AmbiguityCheck {
   }
 
   private boolean isRoot(Caller caller) {
-    return succeeds(() -> Permissions.of(auth, caller).requireRoot());
+    return succeeds(() -> Permissions.ofEtcdCaller(auth, caller).requireRoot());
   }
 
   /** Releases differ in their rules for nested transactions, and for the lease and the previous value of a put. */
@@ -146,7 +146,7 @@ final class AmbiguityCheck {
   }
 
   private boolean usesForeignLease(KvCommand command) throws IOException {
-    Permissions user = Permissions.of(auth, command.getCaller());
+    Permissions user = Permissions.ofEtcdCaller(auth, command.getCaller());
     if (user.isRoot()) {
       return false;
     }
