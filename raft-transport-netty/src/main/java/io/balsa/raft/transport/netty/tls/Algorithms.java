@@ -14,7 +14,7 @@ import java.util.Set;
 /** The keys and signatures that certificates may have, which are those of Go's TLS. */
 final class Algorithms {
   static final String UNSUPPORTED_KEY =
-      "has an unsupported key; issue it for RSA with 1024 to 8192 bits (not restricted to PSS),"
+      "has an unsupported key; issue it for RSA with 1024 to 8192 bits (exponent 65537, not restricted to PSS),"
           + " ECDSA with P-256, P-384 or P-521, or Ed25519";
 
   // The encoded object identifiers of the curves (RFC 5480 §2.1.1.1).
@@ -37,7 +37,10 @@ final class Algorithms {
   static boolean isSupported(PublicKey key) {
     if (key instanceof RSAPublicKey rsa) {
       int bits = rsa.getModulus().bitLength();
-      return key.getAlgorithm().equals("RSA") && bits >= 1024 && bits <= 8192;
+      return key.getAlgorithm().equals("RSA")
+          && bits >= 1024
+          && bits <= 8192
+          && rsa.getPublicExponent().bitLength() < Integer.SIZE;
     }
     return key instanceof EdECPublicKey edwards
         ? edwards.getParams().getName().equals("Ed25519")

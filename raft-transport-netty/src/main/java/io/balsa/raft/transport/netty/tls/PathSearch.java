@@ -60,7 +60,17 @@ final class PathSearch {
     return issuer.subject().equals(certificate.issuer())
         && !path.contains(issuer)
         && ++signatureChecks <= SIGNATURE_CHECKS_MAX
+        && hasSupportedKey(issuer)
         && certificate.isSignedBy(issuer.fields().getPublicKey());
+  }
+
+  /** The other host chooses the keys of intermediate certificates, and a key determines the cost of a signature check. */
+  private boolean hasSupportedKey(ParsedCertificate issuer) {
+    boolean isSupported = Algorithms.isSupported(issuer.fields().getPublicKey());
+    if (!isSupported) {
+      refusal = Refusal.REJECTED.of(issuer.fields(), Algorithms.UNSUPPORTED_KEY);
+    }
+    return isSupported;
   }
 
   private boolean isPathValid() {

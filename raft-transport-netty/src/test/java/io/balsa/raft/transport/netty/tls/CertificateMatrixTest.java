@@ -94,6 +94,9 @@ final class CertificateMatrixTest {
     "chain middle-policy, is refused",
     "ca-sha1, insecure or unsupported signature",
     "ca-rsa512, unsupported key",
+    "ca-large-exponent, unsupported key",
+    // Such a key is refused before it is used, and thus before the path turns out to lead nowhere.
+    "chain middle-rsa512 middle-other-ca, CN=middle (serial 1) has an unsupported key",
     "ca-other-usage, CN=root (serial 1) lacks the extended key usage",
     "other-usage pinned, CN=own (serial 1) lacks the extended key usage",
     "ca-critical, critical extension 1.2.3",
@@ -172,6 +175,7 @@ final class CertificateMatrixTest {
       case "ed25519" -> target.signs("Ed25519", "Ed25519");
       case "rsa512" -> target.signs("RSA 512", "SHA256withRSA");
       case "rsa1024" -> target.signs("RSA 1024", "SHA256withRSA");
+      case "large-exponent" -> target.signs("RSA 1024 4294967297", "SHA256withRSA");
       case "pss" -> target.signs("RSA 1024", "SHA256withRSAandMGF1");
       case "pss-key" -> target.keyType = "RSASSA-PSS 1024";
       case "sha1" -> target.signature = "SHA1withECDSA";
@@ -198,7 +202,7 @@ final class CertificateMatrixTest {
       case "exclude" -> constrainNames(1, value);
       case "pinned" -> isPinned = true;
       case "self-signed" -> own.issuer = own;
-      case "other-ca" -> own.issuer = authority(root.name);
+      case "other-ca" -> target.issuer = authority(root.name);
       case "extra" -> intermediates.add(0, authority("unrelated"));
       case "chain" -> {
         own.issuer = middle;

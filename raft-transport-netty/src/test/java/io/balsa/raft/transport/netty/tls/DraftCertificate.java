@@ -1,8 +1,10 @@
 package io.balsa.raft.transport.netty.tls;
 
+import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
+import java.security.spec.RSAKeyGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -63,7 +65,10 @@ final class DraftCertificate {
       if (isCurve) {
         generator.initialize(new ECGenParameterSpec(keyType));
       } else if (typeAndBits.length > 1) {
-        generator.initialize(Integer.parseInt(typeAndBits[1]));
+        BigInteger exponent =
+            typeAndBits.length > 2 ? new BigInteger(typeAndBits[2]) : RSAKeyGenParameterSpec.F4;
+        generator.initialize(
+            new RSAKeyGenParameterSpec(Integer.parseInt(typeAndBits[1]), exponent));
       }
       keys = generator.generateKeyPair();
     }
