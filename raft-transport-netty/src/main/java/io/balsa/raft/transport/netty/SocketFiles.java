@@ -17,6 +17,10 @@ public final class SocketFiles {
   /** Linux's limit, less one byte that Java doesn't use. */
   private static final int PATH_BYTES_MAX = 106;
 
+  // S_IFMT and S_IFSOCK in a file's mode.
+  private static final int TYPE_MASK = 0xf000;
+  private static final int TYPE_SOCKET = 0xc000;
+
   private SocketFiles() {}
 
   /**
@@ -33,12 +37,18 @@ public final class SocketFiles {
       return;
     }
     var kind = Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-    if (kind.isOther()) {
+    if (kind.isOther() && isSocket(file)) {
       requireUnused(file);
     } else if (!kind.isRegularFile() || kind.size() > 0) {
       throw new BindException("the file exists and isn't a socket; remove it, or use another path");
     }
     Files.deleteIfExists(file);
+  }
+
+  /** Tells a socket from a pipe or device, where the file system has those. */
+  private static boolean isSocket(Path special) throws IOException {
+    return !special.getFileSystem().supportedFileAttributeViews().contains("unix")
+        || ((int) Files.getAttribute(special, "unix:mode") & TYPE_MASK) == TYPE_SOCKET;
   }
 
   private static void requireUnused(Path file) throws IOException {
