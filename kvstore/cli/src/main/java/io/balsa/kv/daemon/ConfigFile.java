@@ -83,6 +83,14 @@ final class ConfigFile {
           "discovery-config.client.max-request-bytes",
           "discovery-config.client.max-recv-bytes");
 
+  /** Unknown keys that are refused: Balsa's own, and those whose misspelling would leave a port unprotected. */
+  private static final String SENSITIVE =
+      ".*(balsa|secur|transport|cert|auth|trust|allow|tls.|.tls|crl|cipher|suites|crypt|cors|white|(ca|key).?file).*";
+
+  /** Unknown keys in old templates, which ask for nothing that trusted-ca-file doesn't do. */
+  private static final String IMPLIED_BY_TRUSTED_CA =
+      ".*-security[.](ca-file|peer-client-cert-auth)";
+
   private final Path path;
   private final Map<Flag, Setting> settings = new LinkedHashMap<>();
 
@@ -150,15 +158,37 @@ final class ConfigFile {
             .ifPresentOrElse(
                 flag ->
                     put(flag, new Setting(text(key, flag, entry.getValueNode()), source), section),
-                () -> warnings.accept(source + " matches no flag and is ignored"));
+                () -> {
+                  rejectIfSensitive(key, entry, mapping);
+                  warnings.accept(source + " matches no flag and is ignored");
+                });
       }
     }
   }
 
+  private void rejectIfSensitive(String unknownKey, NodeTuple entry, MappingNode section) {
+    boolean isRedundant =
+        unknownKey.matches(IMPLIED_BY_TRUSTED_CA)
+            && section.getValue().stream().anyMatch(ConfigFile::setsTrustedCa);
+    if (unknownKey.matches(SENSITIVE) && !isRedundant && !isEmpty(entry.getValueNode())) {
+      throw error(
+          entry.getKeyNode().getStartMark(),
+          "unknown key " + unknownKey + ": correct or remove it; see --help");
+    }
+  }
+
+  private static boolean setsTrustedCa(NodeTuple entry) {
+    return entry.getKeyNode() instanceof ScalarNode name
+        && name.getValue().equals("trusted-ca-file")
+        && !isEmpty(entry.getValueNode());
+  }
+
+  private static boolean isEmpty(Node value) {
+    return isNull(value) || (value instanceof ScalarNode scalar && scalar.getValue().isEmpty());
+  }
+
   private void rejectUnlessEmpty(String key, ScalarNode name, Node value) {
-    boolean isEmpty =
-        isNull(value) || (value instanceof ScalarNode scalar && scalar.getValue().isEmpty());
-    if (!isEmpty) {
+    if (!isEmpty(value)) {
       throw error(name.getStartMark(), key + " isn't supported: " + REFUSED.get(key));
     }
   }

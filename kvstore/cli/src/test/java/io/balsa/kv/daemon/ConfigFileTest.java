@@ -179,6 +179,12 @@ final class ConfigFileTest {
         "client-transport-security: x | client-transport-security must contain lines of the form",
         "socket-options: &a {<<: *a} | must contain lines of the form",
         "pre-vote: false | --pre-vote=false isn't supported: pre-vote is always on",
+        "balsa-self-repiar: false | line 2 of FILE: unknown key balsa-self-repiar",
+        "peer-transport-security: {alowed-cn: a} | unknown key peer-transport-security.alowed-cn",
+        "client-transport-secruity: {auto-tls: true} | unknown key client-transport-secruity",
+        "client_cert_auth: true | unknown key client_cert_auth",
+        "tls-min-verison: TLS1.3 | unknown key tls-min-verison",
+        "client-transport-security: {ca-file: a} | unknown key client-transport-security.ca-file",
         "PeerTLSInfo: {CRLFile: f} | use peer-transport-security",
         "discovery-config: {client: {auth: {token: t}}} | set username and password instead",
       })
@@ -208,7 +214,14 @@ final class ConfigFileTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"nmae: x", "help: true", "name: a\nname: b"})
+  @ValueSource(
+      strings = {
+        "nmae: x",
+        "help: true",
+        "ca-file: ~",
+        "peer-transport-security: {ca-file: a, peer-client-cert-auth: true, trusted-ca-file: a}",
+        "name: a\nname: b"
+      })
   void ignoredKeyCausesWarning(String content) throws IOException {
     assertThat(flags(content).warnings()).last().asString().contains("in line 1 of", "is ignored");
   }

@@ -227,6 +227,12 @@ public record ServerConfig(
     warnings.addAll(plaintextWarnings("client", urls.listenHttp(), clientTls));
     warnings.addAll(plaintextWarnings("peer", urls.listenPeer(), peerTls));
     warnings.addAll(unreachableUrlWarnings());
+    if (autoCompaction.revisions() >= Duration.ofSeconds(1).toNanos()) {
+      warnings.add(
+          "--auto-compaction-retention keeps "
+              + autoCompaction.revisions()
+              + " revisions, which disables compaction in effect: for a duration, set --auto-compaction-mode=periodic");
+    }
     return warnings;
   }
 

@@ -86,6 +86,16 @@ final class ServerConfigTest {
   }
 
   @Test
+  void durationAsNumberOfRevisionsCausesWarning() {
+    String mode = "--auto-compaction-mode=revision";
+    assertThat(config(mode, "--auto-compaction-retention=5m").warnings())
+        .singleElement()
+        .asString()
+        .contains("300000000000 revisions", "periodic");
+    assertThat(config(mode, "--auto-compaction-retention=1000").warnings()).isEmpty();
+  }
+
+  @Test
   void flagsFollowGoSyntax() {
     Flags flags =
         Flags.parse(
