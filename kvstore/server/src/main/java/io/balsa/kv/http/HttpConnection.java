@@ -67,6 +67,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private final HttpHandler handler;
   private final int bodyBytesMax;
+  private final long uncountedBytes;
   private final Runnable onDecoded;
   private final MemoryBudget.Reservation memory;
   private final Deque<HttpObject> queued = new ArrayDeque<>();
@@ -95,19 +96,32 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private @Nullable ScheduledFuture<?> requestTimeout;
 
   private HttpConnection(
-      HttpHandler handler, int bodyBytesMax, MemoryBudget requests, Runnable onDecoded) {
+      HttpHandler handler,
+      int bodyBytesMax,
+      long uncountedBytes,
+      MemoryBudget requests,
+      Runnable onDecoded) {
+    this.uncountedBytes = uncountedBytes;
     this.onDecoded = onDecoded;
     this.memory = requests.open();
     this.handler = handler;
     this.bodyBytesMax = bodyBytesMax;
   }
 
-  /** Like {@link #addTo}, for the channel of an HTTP/2 stream, whose input is already decoded. */
+  /**
+   * Like {@link #addTo}, for the channel of an HTTP/2 stream, whose input is already decoded.
+   *
+   * @param uncountedBytes the size up to which a body reserves no memory
+   */
   public static void addToStream(
-      ChannelPipeline pipeline, HttpHandler handler, int bodyBytesMax, MemoryBudget requests) {
+      ChannelPipeline pipeline,
+      HttpHandler handler,
+      int bodyBytesMax,
+      int uncountedBytes,
+      MemoryBudget requests) {
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS),
-        new HttpConnection(handler, bodyBytesMax, requests, () -> {}));
+        new HttpConnection(handler, bodyBytesMax, uncountedBytes, requests, () -> {}));
   }
 
   /** Adds the HTTP/1.1 handlers to a connection. {@code requests} limits the memory of all large requests. */
@@ -120,7 +134,9 @@ public final class HttpConnection extends ChannelDuplexHandler {
         .addLast(new BinaryInputCheck())
         .addLast(new HttpServerCodec(decoderConfig()))
         .addLast(new HttpServerKeepAliveHandler())
-        .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete::onDecoded));
+        .addLast(
+            new HttpConnection(
+                handler, bodyBytesMax, MemoryBudget.SMALL_BYTES, requests, incomplete::onDecoded));
   }
 
   /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
@@ -240,7 +256,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
    */
   private boolean reserveBody(ChannelHandlerContext ctx, HttpContent content) {
     long received = body.readableBytes() + content.content().readableBytes();
-    if (received <= MemoryBudget.SMALL_BYTES || received > bodyBytesMax || isTooLarge) {
+    if (received <= uncountedBytes || received > bodyBytesMax || isTooLarge) {
       return true;
     }
     HttpRequest request = head;
@@ -332,6 +348,9 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private void onPartConsumed(ChannelHandlerContext ctx) {
     awaitsReader = false;
     memory.set(0);
+    if (body.isReadable()) {
+      startRequestTimeout(ctx); // The next request has begun.
+    }
     receiveQueued(ctx);
   }
 

@@ -14,6 +14,7 @@ final class RequestTarget {
   private static final Pattern ORIGIN =
       Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*://(?:[^/?]*@)?([^/?]*)/?");
   private static final Pattern INVALID_ESCAPE = Pattern.compile("%(?!\\p{XDigit}{2})");
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
   private RequestTarget() {}
 
@@ -26,8 +27,11 @@ final class RequestTarget {
     }
   }
 
-  /** @throws IllegalArgumentException if the path contains an invalid escape sequence */
+  /** @throws IllegalArgumentException if the target contains a control character, or its path an invalid escape sequence */
   static String path(String target) {
+    if (CONTROL.matcher(target).find()) {
+      throw new IllegalArgumentException("the target contains a control character");
+    }
     return new QueryStringDecoder(target).path();
   }
 

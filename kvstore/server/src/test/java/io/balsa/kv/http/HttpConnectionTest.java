@@ -14,6 +14,7 @@ import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,9 +122,10 @@ final class HttpConnectionTest {
     assertThat(say("GET /hello HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 200 OK");
   }
 
-  @Test
-  void invalidPathIsBadRequest() {
-    assertThat(say("GET /%zz HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ");
+  @ParameterizedTest
+  @ValueSource(strings = {"/%zz", "//a\1b", "//?a\177b"})
+  void invalidTargetIsBadRequest(String target) {
+    assertThat(say("GET " + target + " HTTP/1.1\r\n\r\n")).startsWith("HTTP/1.1 400 ");
     assertThat(channel.isOpen()).isFalse();
   }
 
@@ -153,6 +155,28 @@ final class HttpConnectionTest {
                     + "8\r\n12345678\r\n3\r\n123\r\n0\r\n\r\n"))
         .startsWith("HTTP/1.1 413 ");
     assertThat(exchanges).isEmpty();
+  }
+
+  @Test
+  void timeLimitAppliesToRequestThatBeginsWithTheEndOfAnother() {
+    channel.freezeTime();
+    say("POST /v3/watch HTTP/1.1\r\ntransfer-encoding: chunked\r\n\r\n");
+    exchanges
+        .get(0)
+        .setBodyReader(
+            new HttpExchange.BodyReader() {
+              @Override
+              public CompletableFuture<Void> onPart(byte[] json, boolean isLast) {
+                return CompletableFuture.completedFuture(null);
+              }
+
+              @Override
+              public void onTooLarge(int bytesMax) {}
+            });
+    say("3\r\n{}{\r\n");
+    channel.advanceTimeBy(130, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+    assertThat(channel.isOpen()).isFalse();
   }
 
   @Test

@@ -229,7 +229,14 @@ final class UrlFormsTest {
 
   private void put(String url) {
     List<String> command =
-        new ArrayList<>(List.of("put", "k", "v", "--command-timeout=60s", "--endpoints=" + url));
+        new ArrayList<>(
+            List.of(
+                "put",
+                "k",
+                "v",
+                "--dial-timeout=60s",
+                "--command-timeout=60s",
+                "--endpoints=" + url));
     if (MemberUrls.isTls(URI.create(url))) {
       command.add("--cacert=" + authority.certificate());
     }

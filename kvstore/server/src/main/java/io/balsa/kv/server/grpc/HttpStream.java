@@ -35,6 +35,9 @@ final class HttpStream extends AbstractChannel {
   /** A response is written in pieces, each of which counts as progress for the idle timeout. */
   private static final int PIECE_BYTES = 64 << 10;
 
+  /** A request is read in chunks, as with HTTP/1.1, because the handlers may keep one without reserving memory. */
+  private static final int CHUNK_BYTES = 8 << 10;
+
   private final ChannelConfig config = new DefaultChannelConfig(this);
   private final ChannelHandlerContext connection;
   private final Http2ConnectionHandler http2;
@@ -81,7 +84,8 @@ final class HttpStream extends AbstractChannel {
       }
     }
     // A copy, because a small frame would keep the connection's whole receive buffer alive.
-    unread = unread.isReadable() ? unread : Unpooled.buffer(data.readableBytes());
+    unread =
+        unread.isReadable() ? unread.discardSomeReadBytes() : Unpooled.buffer(data.readableBytes());
     unread.writeBytes(data, data.readerIndex(), data.readableBytes());
     isEndUnread = isLast;
     deliver();
@@ -100,13 +104,21 @@ final class HttpStream extends AbstractChannel {
   }
 
   private void deliver() {
-    if (!config.isAutoRead() || !hasUnread()) {
-      return;
+    while (config.isAutoRead() && hasUnread()) {
+      deliverChunk();
     }
-    int bytes = unread.readableBytes();
+  }
+
+  private void deliverChunk() {
+    int bytes = Math.min(unread.readableBytes(), CHUNK_BYTES);
+    ByteBuf chunk = Unpooled.buffer(bytes).writeBytes(unread, bytes);
     HttpContent content =
-        isEndUnread ? new DefaultLastHttpContent(unread) : new DefaultHttpContent(unread);
-    forgetUnread();
+        isEndUnread && !unread.isReadable()
+            ? new DefaultLastHttpContent(chunk)
+            : new DefaultHttpContent(chunk);
+    if (!unread.isReadable()) {
+      forgetUnread();
+    }
     pipeline().fireChannelRead(content).fireChannelReadComplete();
     try {
       if (http2.decoder().flowController().consumeBytes(stream, bytes)) {

@@ -32,7 +32,9 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
     this.http1 = pipeline -> HttpConnection.addTo(pipeline, http, bodyBytesMax, requests);
     this.http2 =
         new HttpStreams.Service(
-            pipeline -> HttpConnection.addToStream(pipeline, http, bodyBytesMax, requests),
+            pipeline ->
+                HttpConnection.addToStream(
+                    pipeline, http, bodyBytesMax, RequestGate.UNCOUNTED_BYTES, requests),
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
     this.calls = calls;

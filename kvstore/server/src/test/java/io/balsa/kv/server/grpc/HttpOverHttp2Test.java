@@ -20,12 +20,16 @@ import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -70,6 +74,8 @@ final class HttpOverHttp2Test {
         new ClientPort.Settings(1 << 20, 100, Duration.ofNanos(1), hour, hour);
     port = ClientPort.serve(List.of(socket), settings, List.of(), exchanges::add, limits);
     client = new RawHttp2Client(socket.address());
+    // The port's flow-control window applies once its settings are acknowledged.
+    client.send(Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0, new byte[0]);
   }
 
   @AfterEach
@@ -149,6 +155,42 @@ final class HttpOverHttp2Test {
     }
     assertThat(client.next(RST_STREAM).stream()).isEqualTo(5);
     assertThat(exchanges).hasSize(2);
+  }
+
+  @Test
+  void bodyNeedsMemoryFromTheSameSizeAsInGrpc() throws Exception {
+    MemoryBudget.Reservation all = requests.open();
+    all.set(requests.bytesMax());
+    request(1, "POST", 2);
+    request(3, "POST", 1);
+    assertThat(exchanges.take().body().length).isEqualTo(FRAME_BYTES);
+    all.close();
+    assertThat(exchanges.take().body()).hasSize(2 * FRAME_BYTES);
+  }
+
+  @Test
+  void bodyOfSeveralWindowsArrivesIntactAfterWaiting() throws Exception {
+    byte[] body = new byte[30 * FRAME_BYTES];
+    new Random(1).nextBytes(body);
+    MemoryBudget.Reservation all = requests.open();
+    all.set(requests.bytesMax());
+    client.startRequest(1, "POST", "/page", "text/plain");
+    int window = ClientLimits.FLOW_CONTROL_WINDOW_BYTES;
+    for (int at = 0; at < body.length; at += FRAME_BYTES) {
+      if (at == ClientLimits.FLOW_CONTROL_WINDOW_BYTES) {
+        request(3, "GET", 0);
+        assertThat(exchanges.take().body()).isEmpty();
+        all.close();
+      }
+      while (window < at + FRAME_BYTES) {
+        RawHttp2Client.Frame update = client.next(WINDOW_UPDATE);
+        window += update.stream() == 1 ? ByteBuffer.wrap(update.payload()).getInt() : 0;
+      }
+      int end = at + FRAME_BYTES;
+      client.send(DATA, end == body.length ? END_STREAM : 0, 1, Arrays.copyOfRange(body, at, end));
+      client.flush();
+    }
+    assertThat(exchanges.take().body()).isEqualTo(body);
   }
 
   @Test
