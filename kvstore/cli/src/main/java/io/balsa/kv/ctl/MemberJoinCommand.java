@@ -95,7 +95,7 @@ final class MemberJoinCommand implements Callable<Integer> {
     requireSet("--name", name);
     requireSet("--initial-advertise-peer-urls", peerUrls);
     requireSet("--data-dir", dataDir);
-    if (DataDirectory.hasIdentity(Path.of(dataDir))) {
+    if (DataDirectory.hasData(Path.of(dataDir))) {
       log("member " + name + " has data in " + dataDir + "; nothing to prepare");
       return BalsaCtl.SUCCESS;
     }

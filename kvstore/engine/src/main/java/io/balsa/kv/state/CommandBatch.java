@@ -473,6 +473,7 @@ final class CommandBatch {
   private Message checkpoint(LeaseDeadlines request) {
     if (request.getTerm() == entry.term()) {
       LeaseTable.advanceClock(rows, request.getClockMillis());
+      rows.commit(crc);
     }
     for (SeenLease seen : request.getLeasesList()) {
       LeaseRecord lease = findUnchanged(seen, request.getTerm()).orElse(null);
@@ -481,6 +482,9 @@ final class CommandBatch {
         LeaseTable.store(
             rows,
             new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex()));
+        // The state hash omits the TTL, which each member of etcd has raised to its own minimum.
+        rows.commit(new CRC32C());
+        crc.update(seen.toByteArray());
       }
     }
     return emptyResponse();

@@ -2,8 +2,10 @@ package io.balsa.kv.state;
 
 import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.command.KvCommand;
@@ -11,7 +13,12 @@ import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.raft.model.EntryId;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -131,6 +138,38 @@ class LeaseRulesTest {
     kv.apply(KvCommand.newBuilder().setLeaseCheckpoint(stale));
     assertThat(kv.machine.leases().clockMillis()).isZero();
     assertThat(kv.machine.leases().all()).containsExactly(new LeaseRecord(1, 60, 0, 1));
+  }
+
+  /** Each member of etcd raises a short TTL to a minimum that depends on its own election timeout. */
+  @Test
+  void checkpointKeepsHashesOfConvertedMembersEqual() {
+    assertThat(hashAfterCheckpoint(2, 20))
+        .isEqualTo(hashAfterCheckpoint(8, 20))
+        .isNotEqualTo(hashAfterCheckpoint(2, 21));
+  }
+
+  private static long hashAfterCheckpoint(long ttl, long deadline) {
+    try (KvFixture member = new KvFixture()) {
+      member.apply(
+          KvCommand.newBuilder()
+              .setFromEtcd(true)
+              .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(ttl)));
+      SeenLease.Builder point = member.seen(1).setDeadlineMillis(deadline);
+      member.apply(
+          KvCommand.newBuilder()
+              .setLeaseCheckpoint(
+                  LeaseDeadlines.newBuilder().setTerm(member.term).addLeases(point)));
+      try (StoreSnapshot rows = member.store.snapshot()) {
+        return AppliedStateRow.decode(rows.get(Tables.STATE)).hash();
+      }
+    }
+  }
+
+  @Test
+  void stateWithRemainingSecondsInsteadOfDeadlinesIsRefused() {
+    byte[] row = new AppliedStateRow(EntryId.ZERO, 1, -1, 0).encode();
+    ByteBuffer.wrap(row).putInt(4);
+    assertThatThrownBy(() -> AppliedStateRow.decode(row)).hasMessageContaining("--format=etcd");
   }
 
   private static KvCommand.Builder revoke(long id) {

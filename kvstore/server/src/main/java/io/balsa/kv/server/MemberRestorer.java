@@ -47,7 +47,6 @@ public final class MemberRestorer {
    */
   private static final EntryId SNAPSHOT_ENTRY = new EntryId(1, 1);
 
-  private static final String STAGING = ".restoring";
   private static final long DEFAULT_BUMP = 1_000_000_000;
 
   private final MemberEnvironment environment;
@@ -140,8 +139,8 @@ public final class MemberRestorer {
               .isPresent();
       Path staging =
           disk.exists(target) || containsLog
-              ? target.resolve(STAGING)
-              : target.resolveSibling(target.getFileName() + STAGING);
+              ? target.resolve(DataDirectory.RESTORING)
+              : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
       deleteStaleStaging(staging);
       try {
         return create(staging, target, config, revisions, saved, options.progress());
@@ -171,7 +170,7 @@ public final class MemberRestorer {
   private void rejectExisting(Path target) throws IOException {
     if (!disk.exists(target)
         || (disk.isDirectory(target)
-            && List.of(STAGING, "lost+found").containsAll(disk.list(target)))) {
+            && List.of(DataDirectory.RESTORING, "lost+found").containsAll(disk.list(target)))) {
       return;
     }
     throw new RestoreException(

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,7 @@ import com.google.common.reflect.Reflection;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.maintenance.etcd.wal.EtcdWal;
 import io.balsa.kv.maintenance.etcd.wal.StoppedMember;
 import io.balsa.kv.model.StartupException;
@@ -131,6 +133,40 @@ final class EtcdConversionTest {
     try (MemberClient client = new MemberClient(cluster, 0)) {
       assertHasAllData(client);
     }
+  }
+
+  /** All restores with the same flags write the same log and the same consistent index. */
+  @Test
+  void secondRestoreIsNotIgnored() throws IOException {
+    unpack("3.7");
+    Path member = dir.resolve("restored/member");
+    Trees.copy(member, dir.resolve("second"));
+    launch(0, "restored").stop();
+
+    Path database = member.resolve("snap/db");
+    String bytes = Files.readString(database, ISO_8859_1);
+    String lastRevision = "\0".repeat(7) + "\6_";
+    assertThat(bytes.contains(lastRevision)).isTrue();
+    Files.writeString(database, bytes.replace(lastRevision, "\0".repeat(7) + "\7_"), ISO_8859_1);
+    assertRefused("restored", "a restore has added files");
+
+    for (String name : List.of("snap", "wal")) {
+      Trees.delete(member.resolve(name));
+      Files.move(dir.resolve("second").resolve(name), member.resolve(name));
+    }
+    assertRefused("restored", "a restore has added files");
+  }
+
+  @Test
+  void joinKeepsAMemberWithDataOfEtcd() throws IOException {
+    unpack("3.7");
+    Ctl.expectSuccess(
+        "member",
+        "join",
+        "--name=m0",
+        "--initial-advertise-peer-urls=http://localhost:2",
+        "--endpoints=127.0.0.1:1",
+        "--data-dir=" + dir.resolve("m0"));
   }
 
   @Test

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.OptionalLong;
 
 /** Iterates over the elements of a bucket in ascending order of their keys. Not thread-safe. */
 public final class BboltCursor {
@@ -55,6 +56,22 @@ public final class BboltCursor {
       descend(node.child());
     }
     return false;
+  }
+
+  /** Returns the highest key, or no bytes if there is none. Reads one page per level, and uses up a new cursor. */
+  public byte[] findLastKey() throws IOException {
+    while (true) {
+      BboltNode node = current();
+      OptionalLong child = OptionalLong.empty();
+      while (node.next()) {
+        checkOrder(node);
+        child = node.isLeaf() ? child : OptionalLong.of(node.child());
+      }
+      if (child.isEmpty()) {
+        return lastKey;
+      }
+      descend(child.getAsLong());
+    }
   }
 
   private void checkOrder(BboltNode node) throws BboltException {

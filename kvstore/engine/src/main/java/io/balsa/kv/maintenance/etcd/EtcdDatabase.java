@@ -68,6 +68,12 @@ public final class EtcdDatabase {
     }
   }
 
+  /** Returns the encoded position of the newest event, or no bytes, without reading the history. */
+  public byte[] readEndOfHistory() throws IOException {
+    Optional<BboltCursor> events = bucket(EtcdSchema.KEY);
+    return events.isPresent() ? events.get().findLastKey() : new byte[0];
+  }
+
   private static StoredEvent event(BboltCursor cursor) throws IOException {
     RevisionKey key;
     try {

@@ -124,6 +124,9 @@ public final class AuthState {
 
   /** Trusts only callers of the current revision, because etcd doesn't record when a password has changed. */
   public AuthState asImported() {
+    if (revision() == INITIAL.revision()) {
+      return this; // A new member that replays etcd's whole log must reach the same state.
+    }
     TreeMap<String, UserRow> imported = new TreeMap<>(users);
     imported.replaceAll(
         (name, row) ->

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record AppliedStateRow(EntryId applied, long revision, long compacted, long hash) {
   static final AppliedStateRow INITIAL = new AppliedStateRow(EntryId.ZERO, 1, -1, 0);
 
-  private static final int FORMAT = 4;
+  private static final int FORMAT = 5;
   private static final int BYTES = 44;
 
   public byte[] encode() {
@@ -47,7 +47,8 @@ public record AppliedStateRow(EntryId applied, long revision, long compacted, lo
     ByteBuffer in = ByteBuffer.wrap(row);
     if (row.length != BYTES || in.getInt() != FORMAT) {
       throw new StorageException(
-          "another version of Balsa wrote the state in a format that this version can't read");
+          "another version of Balsa wrote the state in a format that this version can't read. With that version, run"
+              + " 'balsactl snapshot save --format=etcd FILE', and restore FILE with this one");
     }
     EntryId applied = new EntryId(in.getLong(), in.getLong());
     return new AppliedStateRow(applied, in.getLong(), in.getLong(), in.getLong());

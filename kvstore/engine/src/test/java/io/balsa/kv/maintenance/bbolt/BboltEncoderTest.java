@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -16,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class BboltEncoderTest {
   private static final Comparator<byte[]> UNSIGNED = Arrays::compareUnsigned;
@@ -50,6 +53,18 @@ final class BboltEncoderTest {
       var bucket = BboltChecker.check(encode(buckets(Map.of("b", entries)))).bucket("b");
       assertSame(entries, bucket.entries(), count + " entries");
       assertThat(bucket.levels()).isLessThanOrEqualTo(2 + 32 - Integer.numberOfLeadingZeros(count));
+    }
+  }
+
+  @Test
+  void cursorFindsTheLastKeyAtEveryDepth(@TempDir Path dir) throws IOException {
+    for (int count : List.of(0, 1, 100, 3000)) {
+      TreeMap<byte[], byte[]> entries = randomEntries(count);
+      Path path = Files.write(dir.resolve("db"), encode(buckets(Map.of("b", entries))));
+      try (BboltFile file = BboltFile.open(path)) {
+        assertThat(file.bucket(new byte[] {'b'}).orElseThrow().findLastKey())
+            .isEqualTo(count == 0 ? new byte[0] : entries.lastKey());
+      }
     }
   }
 

@@ -25,12 +25,15 @@ import org.slf4j.LoggerFactory;
  * log.location where the Raft log is, see LogLocation
  * state/       key-value state
  * snapshots/   snapshots received from a leader
- * converted    exists if the data came from etcd's files, see EtcdFiles
+ * converted, marked   exist if the data came from etcd's files, see EtcdFiles
  * damaged, repair, repairs, log.damaged-N   see RepairRecord and SelfRepair
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DataDirectory.class);
+
+  /** The directory in which a restore prepares its files. */
+  public static final String RESTORING = ".restoring";
 
   private static final String IDENTITY = "identity";
   private static final String LOCK = "lock";
@@ -118,6 +121,14 @@ public final class DataDirectory implements AutoCloseable {
   /** Returns the directory of Balsa's files in a data directory. */
   public static Path filesIn(Path dir) {
     return dir.resolve("member").resolve("balsa");
+  }
+
+  /** Whether the directory contains a member of this build, of an older one, or of etcd. */
+  public static boolean hasData(Path dir) {
+    return hasIdentity(dir)
+        || Files.exists(dir.resolve(LogLocation.FILE))
+        || Files.exists(
+            new EtcdFiles(Disk.ofSystem(), dir, Optional.empty()).snapDir().resolve("db"));
   }
 
   /** Whether a member has started in this directory before. */
@@ -220,16 +231,35 @@ public final class DataDirectory implements AutoCloseable {
   private static Optional<MemberIdentity> readIdentity(Disk disk, Path dir) throws IOException {
     Path file = filesIn(dir).resolve(IDENTITY);
     if (!disk.exists(file)) {
-      Path ofOlderFormat = dir.resolve(IDENTITY);
-      if (disk.exists(ofOlderFormat) && !disk.isDirectory(ofOlderFormat)) {
-        requireSupportedFormat(disk, ofOlderFormat);
-      }
+      rejectMisplacedData(disk, dir);
       return Optional.empty();
     }
     try {
       return Optional.of(MemberIdentity.decode(disk.read(file)));
     } catch (IllegalArgumentException e) {
       throw new StartupException("the file " + file + " " + e.getMessage(), e);
+    }
+  }
+
+  /** Prevents that a member starts empty next to data that isn't in {@code member/balsa}. */
+  private static void rejectMisplacedData(Disk disk, Path dir) throws IOException {
+    Path ofOlderFormat = dir.resolve(IDENTITY);
+    if (disk.exists(ofOlderFormat) && !disk.isDirectory(ofOlderFormat)) {
+      requireSupportedFormat(disk, ofOlderFormat);
+    }
+    if (disk.exists(dir.resolve(LogLocation.FILE))) {
+      throw new StartupException(
+          dir
+              + " contains a member's files, which this build expects in its subdirectory member/balsa."
+              + " Correct --data-dir, or start the build that wrote them");
+    }
+    if (disk.exists(dir.resolve(RESTORING))) {
+      throw new StartupException(
+          "a restore into "
+              + dir
+              + " hasn't finished. Repeat the restore, or delete "
+              + dir.resolve(RESTORING)
+              + " to start without data");
     }
   }
 

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -28,6 +29,9 @@ public final class EtcdFiles {
 
   /** Among Balsa's files: the fingerprint of the files that were converted. */
   private static final String CONVERTED = "converted";
+
+  /** Among Balsa's files: exists once the converted log has the marker. A log without it is then another one. */
+  private static final String MARKED = "marked";
 
   private final Disk disk;
   private final Path dataDir;
@@ -118,16 +122,24 @@ public final class EtcdFiles {
             DataDirectory.filesIn(dataDir));
       }
       disk.createDirectories(walDir().resolve(MARKER));
+      if (hasLog() && !wasMarked()) {
+        disk.replace(DataDirectory.filesIn(dataDir), MARKED, new byte[0]);
+      }
     } catch (IOException e) {
       throw DataDirectory.unusable(dataDir, e);
     }
+  }
+
+  private boolean wasMarked() throws IOException {
+    return disk.exists(DataDirectory.filesIn(dataDir).resolve(MARKED));
   }
 
   private void requireConverted(List<String> fingerprint) throws IOException {
     Path files = DataDirectory.filesIn(dataDir);
     Path file = files.resolve(CONVERTED);
     String recorded = disk.exists(file) ? new String(disk.read(file), StandardCharsets.UTF_8) : "";
-    if (!recorded.lines().toList().containsAll(fingerprint)) {
+    boolean isLogReplaced = wasMarked() && hasLog() && !disk.exists(walDir().resolve(MARKER));
+    if (isLogReplaced || !recorded.lines().toList().containsAll(fingerprint)) {
       throw new StartupException(
           ("%s contains data of Balsa and other data of etcd: etcd has run on it since, or a restore has added files. Choose the same on all"
                   + " members. To continue with Balsa's data, move %s away. To convert etcd's data, move %s%s away, and delete %s if it exists")
@@ -155,9 +167,12 @@ public final class EtcdFiles {
     Path database = snapDir().resolve("db");
     if (disk.exists(database) && Files.size(database) > 0) {
       try (BboltFile file = BboltFile.open(database)) {
-        long index = new EtcdDatabase(file).readApplied().index();
-        if (index > 0) { // A refused start of etcd creates an empty database.
-          lines.add("db " + index);
+        EtcdDatabase content = new EtcdDatabase(file);
+        long index = content.readApplied().index();
+        // All restores with the same flags write the same log and the same index.
+        String end = HexFormat.of().formatHex(content.readEndOfHistory());
+        if (index > 0 || !end.isEmpty()) { // A refused start of etcd creates an empty database.
+          lines.add("db " + index + " " + end);
         }
       } catch (BboltException e) {
         lines.add("db damaged");

@@ -27,7 +27,7 @@ final class LogLocation {
    * A directory in --wal-dir is recorded before the log is created in it. If the member crashes between these steps, no
    * id is recorded, and the next start accepts the directory even if it contains files.
    */
-  private static final String FILE = "log.location";
+  static final String FILE = "log.location";
 
   private static final Pattern TEXT =
       Pattern.compile("id=([0-9a-f]{16})?\npath=(.+)\n", Pattern.DOTALL);

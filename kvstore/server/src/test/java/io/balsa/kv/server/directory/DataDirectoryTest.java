@@ -81,6 +81,18 @@ final class DataDirectoryTest {
   }
 
   @Test
+  void olderLayoutWithoutIdentityIsRejected() throws IOException {
+    Files.writeString(parent.resolve("log.location"), "id=\npath=log\n");
+    refused(SELF, "Correct --data-dir");
+  }
+
+  @Test
+  void interruptedRestoreIsRejected() throws IOException {
+    Files.createDirectory(parent.resolve(".restoring"));
+    refused(SELF, "Repeat the restore");
+  }
+
+  @Test
   void fileIsRejected() throws IOException {
     Path file = Files.writeString(parent.resolve("file"), "");
     assertThatThrownBy(() -> DataDirectory.requireAccess(file))

@@ -29,6 +29,7 @@ import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthCommandBuilders;
+import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -97,6 +98,12 @@ class EntryTranslatorTest {
         by("")
             .setCompaction(
                 CompactionRequest.newBuilder().setRevision(state.events().currentRevision())));
+  }
+
+  /** If the database ends at index 0, a new member gets the whole log instead of a snapshot. */
+  @Test
+  void importWithoutUsersEqualsTheStateOfANewMember() {
+    assertThat(AuthState.INITIAL.asImported().settings()).isEqualTo(AuthState.INITIAL.settings());
   }
 
   @Test
