@@ -122,6 +122,7 @@ public final class BalsaMain {
 
   private static int serve(ServerConfig config, Flags flags, MemberEnvironment environment) {
     org.slf4j.Logger log = LoggerFactory.getLogger(BalsaMain.class);
+    flags.withoutEffect().forEach(log::info);
     for (String warning : flags.warnings()) {
       log.warn(warning);
     }

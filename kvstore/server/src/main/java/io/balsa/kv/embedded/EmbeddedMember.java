@@ -78,6 +78,7 @@ public final class EmbeddedMember implements AutoCloseable {
               + " loggers io.balsa.* of the application");
     }
     ServerConfig config = ServerConfig.of(flags);
+    flags.withoutEffect().forEach(log::info);
     flags.warnings().forEach(log::warn);
     config.warnings().forEach(log::warn);
     return new EmbeddedMember(KvServer.start(config, environment), config.urls().advertiseClient());

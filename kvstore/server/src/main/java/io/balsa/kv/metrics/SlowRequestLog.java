@@ -102,6 +102,6 @@ public final class SlowRequestLog implements CallObserver {
   private static String address(@Nullable InetSocketAddress client) {
     return client != null
         ? client.getAddress().getHostAddress() + ":" + client.getPort()
-        : "in this process or through the JSON gateway";
+        : "in this process, on a Unix socket or through the JSON gateway";
   }
 }

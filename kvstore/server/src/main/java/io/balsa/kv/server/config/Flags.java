@@ -96,6 +96,16 @@ public final class Flags {
         : get(name).equals(flag.defaultValue());
   }
 
+  /** Returns a line for the log about each flag that Balsa doesn't need, unless it has its default value. */
+  public List<String> withoutEffect() {
+    return given.keySet().stream()
+        .map(FlagTable::get)
+        .filter(flag -> flag.treatment() == Flag.Treatment.UNNECESSARY)
+        .filter(flag -> !get(flag.name()).equals(flag.defaultValue()))
+        .map(flag -> flag.spelling() + " has no effect: " + flag.description())
+        .toList();
+  }
+
   public boolean isOn(String name) {
     String value = get(name);
     return switch (value.toLowerCase(Locale.ROOT)) {

@@ -46,6 +46,15 @@ final class FlagTableTest {
   }
 
   @Test
+  void flagWithoutEffectIsReported() {
+    Flags flags = Flags.parse(List.of("--max-wals=9", "--logger=zap", "--name=a"), new TreeMap<>());
+    assertThat(flags.withoutEffect())
+        .singleElement()
+        .asString()
+        .startsWith("--max-wals has no effect: ");
+  }
+
+  @Test
   void removedFlagInEnvironmentOnlyCausesWarning() {
     Flags flags = Flags.parse(List.of(), new TreeMap<>(Map.of("ETCD_ENABLE_V2", "true")));
     assertThat(flags.warnings()).singleElement().asString().startsWith("ETCD_ENABLE_V2 has no");
