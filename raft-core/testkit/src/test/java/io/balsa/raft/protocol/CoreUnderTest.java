@@ -157,7 +157,6 @@ final class CoreUnderTest {
     return step(new Input.TimePassed());
   }
 
-  /** Advances the clock to the next deadline, which is the election timeout of a follower. */
   /** Lets time pass as a running process does: the core is called at each deadline. */
   void run(long nanos) {
     long end = now + nanos;

@@ -32,7 +32,7 @@ public class CodecBenchmark {
 
   @Benchmark
   @OperationsPerInvocation(BATCH)
-  public byte[] encodeAppend() {
+  public final byte[] encodeAppend() {
     return WireBatch.newBuilder().addMessages(MessageCodec.encode(append)).build().toByteArray();
   }
 

@@ -15,6 +15,7 @@ public final class PeerCertificate {
    * Returns the certificate, if there is one. If the JDK can't represent its empty subject or issuer, the result is a
    * copy with the name {@code O=(empty)}.
    */
+  @SuppressWarnings("exports") // Only callers that use Netty themselves have a channel.
   public static Optional<X509Certificate> of(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     if (tls == null) {
