@@ -15,6 +15,7 @@ import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.Tuning;
 import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.server.directory.EtcdFiles;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
@@ -219,8 +220,10 @@ public final class MemberRestorer {
           if (!disk.exists(files.resolveSibling(""))) {
             disk.createPrivateDirectory(files.resolveSibling(""));
           }
+          new EtcdFiles(disk, target, config.storage().walDir()).markRestored();
           publish(disk, DataDirectory.filesIn(staging), files);
         } else {
+          new EtcdFiles(disk, staging, config.storage().walDir()).markRestored();
           publish(disk, staging, target);
         }
         return new Result(

@@ -60,6 +60,7 @@ final class MemberRestorerTest {
                 false,
                 (bytes, total) -> {}));
     assertThat(restored.dataDir()).isNotEmptyDirectory();
+    assertRefusesEtcd(restored.dataDir().resolve("member/wal"));
   }
 
   @Test
@@ -96,6 +97,11 @@ final class MemberRestorerTest {
     assertThat(kept).exists();
     assertThat(target.resolve(".restoring")).doesNotExist();
     assertThat(DataDirectory.findLog(target)).startsWith(walDir).isNotEmptyDirectory();
+    assertRefusesEtcd(walDir);
+  }
+
+  private static void assertRefusesEtcd(Path walDir) {
+    assertThat(walDir).isDirectoryContaining("glob:**Balsa-holds-the-data.wal");
   }
 
   private Path snapshotOfEtcd() throws IOException {

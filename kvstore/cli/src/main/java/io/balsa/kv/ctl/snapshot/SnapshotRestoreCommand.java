@@ -194,6 +194,10 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
         restored.dataDir(), name, restored.member(), Long.toHexString(restored.clusterId()));
     out.printf(
         "The revision is %d (%d in the snapshot)%n", restored.revision(), restored.savedRevision());
+    if (Program.of(command).isEtcdTool()) {
+      out.println(
+          "The directory is for Balsa. To go back to etcd, restore with etcd's own etcdutl");
+    }
     if (restored.members() > 1) {
       out.printf(
           "Restore all %d members from this snapshot before starting them%n", restored.members());

@@ -134,6 +134,13 @@ public final class EtcdFiles {
     return disk.exists(DataDirectory.filesIn(dataDir).resolve(MARKED));
   }
 
+  /** Durably prevents etcd from starting an empty store next to restored data. Leaves an existing log of etcd usable. */
+  public void markRestored() throws IOException {
+    if (segments().isEmpty()) {
+      disk.createDirectories(walDir().resolve(MARKER));
+    }
+  }
+
   private void requireConverted(List<String> fingerprint) throws IOException {
     Path files = DataDirectory.filesIn(dataDir);
     Path file = files.resolve(CONVERTED);
