@@ -135,7 +135,7 @@ public final class TestClusters {
     for (ClusterMember member : cluster.allMembers()) {
       Path log = member.filesDir().resolve("log");
       for (String name : Disk.ofSystem().list(log)) {
-        Path copy = member.dir().resolve("crashed/log").resolve(name);
+        Path copy = member.dir().resolve("crashed/member/balsa/log").resolve(name);
         if (!Files.exists(copy) || Files.mismatch(log.resolve(name), copy) >= 0) {
           return true;
         }
