@@ -124,8 +124,12 @@ final class ConsoleTest {
     assertThat(again.statusCode()).isEqualTo(304);
     assertThat(again.body()).isEmpty();
     assertThat(get("/console/lit/lit-html.js", "Accept", "*/*").statusCode()).isEqualTo(200);
+    assertThat(
+            get("/console/../ConsoleFile.class", "Accept", "*/*").headers().firstValue("Location"))
+        .hasValue("/ConsoleFile.class");
+    assertThat(get("/ConsoleFile.class", "Accept", "*/*").statusCode()).isEqualTo(404);
     for (String path :
-        new String[] {"none.js", "../ConsoleFile.class", "lit/", "lit/%2e%2e/x.js"}) {
+        new String[] {"none.js", "%2e%2e/ConsoleFile.class", "lit/", "lit/%2e%2e/x.js"}) {
       assertThat(get("/console/" + path, "Accept", "*/*").statusCode()).as(path).isEqualTo(404);
     }
   }

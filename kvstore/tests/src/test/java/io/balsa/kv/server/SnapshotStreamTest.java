@@ -183,7 +183,7 @@ final class SnapshotStreamTest {
   }
 
   private List<Path> captures() throws IOException {
-    try (Stream<Path> state = Files.list(dir.resolve("cluster/m0/data/state"))) {
+    try (Stream<Path> state = Files.list(dir.resolve("cluster/m0/data/member/balsa/state"))) {
       return state.filter(path -> path.getFileName().toString().startsWith("capture-")).toList();
     }
   }

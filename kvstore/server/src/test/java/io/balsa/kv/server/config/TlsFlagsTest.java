@@ -85,7 +85,7 @@ final class TlsFlagsTest {
         "--tls-min-version=TLS1.1 | --tls-min-version must be TLS1.2 or TLS1.3, not 'TLS1.1'",
         "--tls-min-version=TLS1.3 --tls-max-version=TLS1.2 | higher than --tls-max-version",
         "--tls-min-version=TLS1.3 --cipher-suites=x | applies only to TLS 1.2",
-        "--self-signed-cert-validity=0 | must be from 1 to 100",
+        "--self-signed-cert-validity=101 | must be from 1 to 100",
       })
   void contradictionsAreRejected(String flags, String message) {
     assertThatThrownBy(() -> config(flags))
