@@ -44,6 +44,12 @@ public final class OfflineLog {
    * @throws StorageException if the log isn't empty, or can't be written
    */
   public static void bootstrap(LogStore log, GroupId group, EntryId through, Membership initial) {
+    bootstrap(log, group, through, 0, initial);
+  }
+
+  /** Bootstraps a group whose state depends on {@link Entry#timeMillis}: no entry will be earlier than {@code timeMillis}. */
+  public static void bootstrap(
+      LogStore log, GroupId group, EntryId through, long timeMillis, Membership initial) {
     if (through.term() < 1 || through.index() < 1) {
       throw new IllegalArgumentException(
           "the last entry must have a term and an index of at least 1, but is " + through);
@@ -53,7 +59,7 @@ public final class OfflineLog {
       throw new StorageException(group + ": the log isn't empty. Nothing was written");
     }
     HardState hardState = new HardState(through.term(), Optional.empty());
-    SnapshotMeta base = new SnapshotMeta(through, membership);
+    SnapshotMeta base = new SnapshotMeta(through, membership, timeMillis);
     log.persist(
         List.of(new PersistBatch(group, 1, Optional.of(hardState), Optional.of(base), List.of())));
   }
@@ -87,6 +93,7 @@ public final class OfflineLog {
     RestoredState recovered = recovery.log();
     long term = recovered.hardState().term() + 1;
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
     Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
     Membership soleVoter =
         Membership.ofVoters(List.of(self)).withEndpoints(old.endpoints()).withData(data.apply(old));
@@ -97,7 +104,7 @@ public final class OfflineLog {
                 1,
                 Optional.of(new HardState(term, Optional.of(self))),
                 Optional.empty(),
-                List.of(Entry.membership(id, soleVoter)))));
+                List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
     return new MembershipEntry(id, soleVoter);
   }
 }

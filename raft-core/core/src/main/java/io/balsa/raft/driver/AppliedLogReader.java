@@ -128,7 +128,11 @@ final class AppliedLogReader {
 
   private List<Entry> withoutSkipped(List<Entry> entries) {
     return entries.stream()
-        .map(entry -> skipped.contains(entry.id()) ? Entry.noop(entry.id()) : entry)
+        .map(
+            entry ->
+                skipped.contains(entry.id())
+                    ? Entry.noop(entry.id()).withTime(entry.timeMillis())
+                    : entry)
         .toList();
   }
 

@@ -87,6 +87,9 @@ final class GroupApplier<R> {
   /** The latest membership at or before {@code applied}. Accessed only on the apply thread. */
   private MembershipEntry membership;
 
+  /** The time of the entry {@code applied}. Accessed only on the apply thread. */
+  private long timeMillis;
+
   /**
    * The number of snapshots that wait to be installed. While a snapshot is waiting, queued ranges are skipped: the log
    * may already have been reset, and the snapshot contains the effects of the skipped entries.
@@ -118,8 +121,7 @@ final class GroupApplier<R> {
       GroupContext<R> context,
       LogCompaction compaction,
       LongSupplier firstIndex,
-      EntryId applied,
-      MembershipEntry membership) {
+      SnapshotMeta start) {
     this.group = context.group();
     this.stateMachine = context.stateMachine();
     this.log = context.log();
@@ -134,8 +136,9 @@ final class GroupApplier<R> {
     this.batchEntriesMax = context.host().config().applyEntriesMax();
     this.metrics = context.metrics();
     this.compaction = compaction;
-    this.applied = applied;
-    this.membership = membership;
+    this.applied = start.last();
+    this.membership = start.membership();
+    this.timeMillis = start.timeMillis();
     this.logReader = new AppliedLogReader(context, this::appliedIndex, firstIndex);
     snapshots.setReleaseListener(this::startRequestedSnapshot);
   }
@@ -354,6 +357,7 @@ final class GroupApplier<R> {
         Failpoints.at(RaftFailpoint.MEMBERSHIP_AFTER_APPLIED);
       }
     }
+    timeMillis = batch.get(batch.size() - 1).timeMillis();
     applied = through;
     logReader.onApplied();
     proposals.onApplied(batch, results);
@@ -412,6 +416,7 @@ final class GroupApplier<R> {
     applied = meta.last();
     logReader.onApplied();
     membership = meta.membership();
+    timeMillis = meta.timeMillis();
     compaction.onInstalled(meta.index());
     install.onRestored().run();
     proposals.onSnapshotInstalled(meta.index());
@@ -484,6 +489,6 @@ final class GroupApplier<R> {
   }
 
   private SnapshotMeta meta() {
-    return new SnapshotMeta(applied, membership);
+    return new SnapshotMeta(applied, membership, timeMillis);
   }
 }

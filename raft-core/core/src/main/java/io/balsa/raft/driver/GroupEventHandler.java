@@ -50,6 +50,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final SnapshotReceiver snapshotReceiver;
   private final PendingTransfers transfers;
   private final MemberKindCheck kindCheck;
+  private final ClockSkewLog clockSkewLog;
   private final LostDiskLog lostDisks;
   private final ForwardedChanges forwardedChanges = new ForwardedChanges();
   private final PublishedStatus publishedStatus;
@@ -116,6 +117,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.appends = new AppendSender(context);
     this.kindCheck = new MemberKindCheck(context);
     this.lostDisks = new LostDiskLog(context);
+    this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
     this.publishedStatus = publishedStatus;
     this.durableTerm = durableTerm;
@@ -298,6 +300,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   private void feed(Input input, long now) {
     context.host().observer().onInput(group(), input);
+    core.setWallClock(context.host().runtime().currentTimeMillis());
     core.setLogBacklogFull(isLogBacklogFull());
     core.step(now, input);
   }
@@ -424,6 +427,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     // before the log is reset.
     installOrRelease(ready.install());
     ready.persist().ifPresent(this::addToCache);
+    ready.persist().ifPresent(clockSkewLog::onAppended);
     if (ready.persist().isPresent() || ready.compact().isPresent() || !isAllDurable()) {
       submitWrite(ready);
     } else {
@@ -543,7 +547,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   @Override
   public void compact(LogStore store, SnapshotMeta base) {
-    store.compact(context.group(), base);
+    // The entry is missing if a snapshot has replaced the log. Then there is nothing to compact.
+    for (Entry last : store.read(group(), base.index(), base.index() + 1, 1)) {
+      store.compact(group(), base.withTime(last.timeMillis()));
+    }
   }
 
   /** Fails all pending and future requests. Thread-safe; idempotent. */

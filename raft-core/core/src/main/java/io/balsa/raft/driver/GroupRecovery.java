@@ -9,6 +9,7 @@ import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.LogStore;
 import java.util.List;
 import java.util.Optional;
 
@@ -100,6 +101,18 @@ public record GroupRecovery(
   /** Returns the latest membership at or before the last applied entry. */
   MembershipEntry membership() {
     return log.membershipAt(applied.index());
+  }
+
+  /** Describes the state at the last applied entry. */
+  SnapshotMeta appliedMeta(LogStore store, GroupId group) {
+    return new SnapshotMeta(applied, membership(), timeAt(store, group, applied.index()));
+  }
+
+  /** Returns the time of an entry or of the log's base. {@link #write} must have been persisted. */
+  public long timeAt(LogStore store, GroupId group, long index) {
+    return index == log.base().index()
+        ? log.base().timeMillis()
+        : store.read(group, index, index + 1, 1).get(0).timeMillis();
   }
 
   EntryId lastEntry() {

@@ -123,6 +123,7 @@ final class GroupStartup<R> {
             appliedIndex,
             host.runtime().random().nextLong(),
             now);
+    core.restoreLastTime(recovery.timeAt(host.logStore(), group, log.lastIndex()));
     host.observer().onRestored(group, core);
     Consumer<Input> inbox = input -> host.inbox().put(new InboxItems.Completion(group, input));
     EntryCache cache = new EntryCache(host.memory().cachedBytes(), log.lastIndex());
@@ -154,8 +155,7 @@ final class GroupStartup<R> {
             context,
             new LogCompaction(context, lastSnapshotIndex(recovery)),
             () -> publishedStatus.current().firstIndex(),
-            recovery.applied(),
-            recovery.membership());
+            recovery.appliedMeta(host.logStore(), group));
     // A node applies only entries that are durable in its own log.
     applier.raiseLocalReadFloor(recovery.lastEntry());
     applier.raiseLocalReadFloor(log.hardState().lostThrough());

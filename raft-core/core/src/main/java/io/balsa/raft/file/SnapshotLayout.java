@@ -27,10 +27,10 @@ final class SnapshotLayout {
    *            | 8       | 4       | id 8    | 8       | 4       |           | CRC 4   |
    *            +---------+---------+---------+---------+---------+-----------+---------+
    *
-   *   meta     +-----------+------------+------------+-------------+--------------------+
-   *            | last term | last index | membership | membership  | membership, as in  |
-   *            | 8         | 8          | term 8     | index 8     | a log entry        |
-   *            +-----------+------------+------------+-------------+--------------------+
+   *   meta     +-----------+------------+------+------------+-------------+--------------------+
+   *            | last term | last index | time | membership | membership  | membership, as in  |
+   *            | 8         | 8          | 8    | term 8     | index 8     | a log entry        |
+   *            +-----------+------------+------+------------+-------------+--------------------+
    *
    *   chunk    +---------+---------------+---------+
    *            | size 4  | bytes         | CRC 4   |     1 ≤ size ≤ 65536
@@ -48,7 +48,7 @@ final class SnapshotLayout {
    * The file size follows from the counts in the trailer, so truncation is detected without reading the whole file.
    */
 
-  static final int VERSION = 2;
+  static final int VERSION = 3;
 
   static final int CHUNK_BYTES_MAX = 64 * 1024;
   static final int CHUNK_OVERHEAD_BYTES = 8;
@@ -168,6 +168,7 @@ final class SnapshotLayout {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       DataOutputStream out = new DataOutputStream(bytes);
       writeId(out, meta.last());
+      out.writeLong(meta.timeMillis());
       writeId(out, meta.membership().id());
       meta.membership().membership().encode().writeTo((OutputStream) out);
       return bytes.toByteArray();
@@ -180,10 +181,11 @@ final class SnapshotLayout {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded, 0, size));
     try {
       EntryId last = new EntryId(in.readLong(), in.readLong());
+      long timeMillis = in.readLong();
       EntryId membershipId = new EntryId(in.readLong(), in.readLong());
       int membershipAt = size - in.available();
       Membership membership = Membership.decode(Bytes.wrap(encoded, membershipAt, in.available()));
-      return new SnapshotMeta(last, new MembershipEntry(membershipId, membership));
+      return new SnapshotMeta(last, new MembershipEntry(membershipId, membership), timeMillis);
     } catch (RuntimeException e) {
       throw damaged("has invalid metadata: " + e.getMessage());
     }

@@ -2,8 +2,13 @@ package io.balsa.raft.model;
 
 import java.util.Objects;
 
-/** A log entry. The payload is a command or an encoded membership. A no-op has an empty payload. */
-public record Entry(EntryId id, Kind kind, Bytes payload) {
+/**
+ * A log entry. The payload is a command or an encoded membership. A no-op has an empty payload.
+ *
+ * @param timeMillis when the leader appended the entry, in milliseconds since 1970 by its wall clock, but at least the time
+ *     of the previous entry. It is the same on all replicas. 0 means unknown, and is what the factories set
+ */
+public record Entry(EntryId id, Kind kind, Bytes payload, long timeMillis) {
   /** The estimated size of an entry without its payload. Limits on the size of entries include this overhead. */
   public static final int OVERHEAD_BYTES = 32;
 
@@ -47,20 +52,29 @@ public record Entry(EntryId id, Kind kind, Bytes payload) {
   }
 
   public static Entry noop(EntryId id) {
-    return new Entry(id, Kind.NOOP, Bytes.EMPTY);
+    return new Entry(id, Kind.NOOP, Bytes.EMPTY, 0);
   }
 
   public static Entry command(EntryId id, Bytes command) {
-    return new Entry(id, Kind.COMMAND, command);
+    return new Entry(id, Kind.COMMAND, command, 0);
   }
 
   public static Entry membership(EntryId id, Membership membership) {
-    return new Entry(id, Kind.MEMBERSHIP, membership.encode());
+    return new Entry(id, Kind.MEMBERSHIP, membership.encode(), 0);
+  }
+
+  public Entry withTime(long newTimeMillis) {
+    return new Entry(id, kind, payload, newTimeMillis);
+  }
+
+  /** Returns this entry with another payload, for a state machine that passes a part of each command on. */
+  public Entry withPayload(Bytes newPayload) {
+    return new Entry(id, kind, newPayload, timeMillis);
   }
 
   /** Returns the entry as a witness stores it: without the payload, if this entry is a command. */
   public Entry forWitness() {
-    return kind == Kind.COMMAND ? new Entry(id, Kind.OMITTED, Bytes.EMPTY) : this;
+    return kind == Kind.COMMAND ? new Entry(id, Kind.OMITTED, Bytes.EMPTY, timeMillis) : this;
   }
 
   public long index() {

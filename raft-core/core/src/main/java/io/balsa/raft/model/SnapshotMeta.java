@@ -6,8 +6,10 @@ import java.util.Objects;
 /**
  * The last entry that a snapshot covers, and the membership in force at that entry (Figure 13). This record also
  * describes the base of a log: the entry that precedes the log's first entry.
+ *
+ * @param timeMillis the {@linkplain Entry#timeMillis time} of the entry {@code last}
  */
-public record SnapshotMeta(EntryId last, MembershipEntry membership) {
+public record SnapshotMeta(EntryId last, MembershipEntry membership, long timeMillis) {
   /** The base of an empty log whose group has no known members. */
   public static final SnapshotMeta NONE =
       new SnapshotMeta(EntryId.ZERO, new MembershipEntry(EntryId.ZERO, Membership.NONE));
@@ -22,8 +24,17 @@ public record SnapshotMeta(EntryId last, MembershipEntry membership) {
         membership.id());
   }
 
+  /** Describes a snapshot whose time is unknown. */
+  public SnapshotMeta(EntryId last, MembershipEntry membership) {
+    this(last, membership, 0);
+  }
+
   public static SnapshotMeta initial(Membership membership) {
     return new SnapshotMeta(EntryId.ZERO, new MembershipEntry(EntryId.ZERO, membership));
+  }
+
+  public SnapshotMeta withTime(long newTimeMillis) {
+    return new SnapshotMeta(last, membership, newTimeMillis);
   }
 
   public long index() {

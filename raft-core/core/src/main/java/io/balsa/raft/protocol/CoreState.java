@@ -94,6 +94,12 @@ final class CoreState {
   /** The monotonic time that the driver passed with the current input. Invariant: never decreases. */
   long now;
 
+  /** See {@link RaftCore#setWallClock}. */
+  long wallClockMillis;
+
+  /** The time of the log's last entry, or of its base. A truncation is always followed by an append, which sets it. */
+  long lastTimeMillis;
+
   CoreState(
       CoreConfig replica, RestoredState restored, long appliedIndex, long seed, long nowNanos) {
     Invariant.check(
@@ -306,12 +312,18 @@ final class CoreState {
     outbox.persist(new HardState(term, votedFor, lostThrough, commitHint));
   }
 
+  /** Gives a leader's new entry its time, and appends it. */
+  void appendNew(Entry entry) {
+    append(entry.withTime(Math.max(lastTimeMillis, wallClockMillis)));
+  }
+
   /** Appends an entry. If the log already contains entries from this index on, they are replaced. */
   void append(Entry entry) {
     if (entry.index() <= log.lastIndex()) {
       truncateFrom(entry.index());
     }
     log.append(entry.id());
+    lastTimeMillis = entry.timeMillis();
     sizes.append(entry.sizeBytes());
     outbox.persist(entry);
     forwardedProposals.onAppended(entry);
@@ -339,6 +351,7 @@ final class CoreState {
   void install(SnapshotMeta meta) {
     writes.truncateFrom(meta.index() + 1);
     log.reset(meta.last());
+    lastTimeMillis = meta.timeMillis();
     sizes.reset(meta.index());
     memberships.reset(meta.membership());
     quorum = new JointQuorum(membership());

@@ -127,7 +127,7 @@ final class LeaderRules {
     EntryId first = new EntryId(state.term(), state.log.lastIndex() + 1);
     for (Bytes command : commands) {
       EntryId id = new EntryId(state.term(), state.log.lastIndex() + 1);
-      state.append(Entry.command(id, command));
+      state.appendNew(Entry.command(id, command));
     }
     leader.uncommitted.onAppended(state.log.lastIndex(), bytesOf(commands));
     return first;
@@ -514,7 +514,7 @@ final class LeaderRules {
     if (state.isLogBacklogFull
         && leader.transfer.isEmpty()
         && state.writes.persistedIndex() == lastIndex) {
-      state.append(Entry.noop(new EntryId(state.term(), lastIndex + 1)));
+      state.appendNew(Entry.noop(new EntryId(state.term(), lastIndex + 1)));
     }
   }
 

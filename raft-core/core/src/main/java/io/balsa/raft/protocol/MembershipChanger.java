@@ -209,7 +209,7 @@ final class MembershipChanger {
   private EntryId append(LeaderState leader, Membership membership) {
     EntryId id = new EntryId(state.term(), state.log.lastIndex() + 1);
     Membership before = state.membership();
-    state.append(Entry.membership(id, membership));
+    state.appendNew(Entry.membership(id, membership));
     leader.lease.reset();
     SortedSet<NodeId> peers = state.peers();
     for (NodeId peer : peers) {

@@ -122,6 +122,16 @@ public final class RaftCore {
     state.persistCommitHint(1);
   }
 
+  /** Sets the time of the restored log's last entry. Call this method before the first input. */
+  public void restoreLastTime(long timeMillis) {
+    state.lastTimeMillis = timeMillis;
+  }
+
+  /** Sets the milliseconds since 1970, which may jump. They are only copied into new entries, and decide nothing. */
+  public void setWallClock(long timeMillis) {
+    state.wallClockMillis = timeMillis;
+  }
+
   /** Sets whether so many entries of the host's groups wait for the disk that a leader must reject proposals. */
   public void setLogBacklogFull(boolean isFull) {
     state.isLogBacklogFull = isFull;

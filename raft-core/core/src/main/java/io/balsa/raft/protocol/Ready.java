@@ -17,7 +17,8 @@ import java.util.Optional;
  * @param afterPersistId the number of the newest batch, which may belong to an earlier {@code Ready}
  * @param install the snapshot that the state machine must restore from the snapshot store; {@code persist} resets the
  *     log accordingly
- * @param compact the last entry that the log store may delete, together with all earlier entries
+ * @param compact the last entry that the log store may delete, together with all earlier entries. The driver adds
+ *     its time, which the core doesn't keep
  */
 public record Ready(
     Optional<PersistBatch> persist,

@@ -156,7 +156,7 @@ final class RoleTransitions {
     }
     state.role = leader;
     state.deduplicator = new ProposalDeduplicator(state.term());
-    state.append(Entry.noop(noop));
+    state.appendNew(Entry.noop(noop));
   }
 
   /** Ends the current role: rejects pending reads, which are safe to retry. Forwarded proposals remain pending. */

@@ -79,9 +79,9 @@ final class SessionBatch<R> {
     }
     SessionCommand command = decoded.get();
     if (command instanceof SessionCommand.Numbered numbered) {
-      applyNumbered(position, entry.id(), numbered);
+      applyNumbered(position, entry, numbered);
     } else if (command instanceof SessionCommand.WithoutSession withoutSession) {
-      collect(position, entry.id(), withoutSession);
+      collect(position, entry, withoutSession);
     } else if (command instanceof SessionCommand.Open open) {
       flushAll(); // the previous limits apply to the collected commands
       table.open(entry.index(), open.limits());
@@ -104,17 +104,17 @@ final class SessionBatch<R> {
         : new SessionResult.Expired<>(table.logTime());
   }
 
-  private void collect(int position, EntryId id, SessionCommand.WithoutSession withoutSession) {
-    Entry command = Entry.command(id, withoutSession.command());
+  private void collect(int position, Entry entry, SessionCommand.WithoutSession withoutSession) {
+    Entry command = entry.withPayload(withoutSession.command());
     collected.add(new Collected(position, command, 0, 0, table.logTime()));
   }
 
-  private void applyNumbered(int position, EntryId id, SessionCommand.Numbered numbered) {
+  private void applyNumbered(int position, Entry entry, SessionCommand.Numbered numbered) {
     long session = flushIfCollected(numbered.header().session());
     DuplicateCheck check = table.check(numbered.header(), numbered.number());
     notifyEnded();
     if (check == DuplicateCheck.APPLY) {
-      Entry command = Entry.command(id, numbered.command());
+      Entry command = entry.withPayload(numbered.command());
       collected.add(new Collected(position, command, session, numbered.number(), table.logTime()));
       collectedSessions.add(session);
     } else {

@@ -65,7 +65,10 @@ public interface StateMachine<R> {
   default void applyAll(List<Entry> commands, EntryId through, Results<R> results) {
     for (Entry command : commands) {
       try {
-        results.add(apply(command.id(), command.payload()));
+        results.add(
+            this instanceof Timed<R> timed
+                ? timed.apply(command)
+                : apply(command.id(), command.payload()));
       } catch (CommandRefusedException e) {
         results.refuse(e.reason());
       } catch (Bytes.OutOfBoundsException | BufferUnderflowException e) {
@@ -99,6 +102,18 @@ public interface StateMachine<R> {
   /** Describes the current state in the simulator's reports. By default, returns "", and the reports show the snapshot. */
   default String describeState() {
     return "";
+  }
+
+  /** A state machine whose commands depend on the time of day, which it takes from {@link Entry#timeMillis}. */
+  interface Timed<R> extends StateMachine<R> {
+    /** Applies one committed command, under the rules of {@link StateMachine#apply}. */
+    R apply(Entry command);
+
+    /** Fails, because the time is missing. A state machine that wraps this one must call {@link #applyAll}. */
+    @Override
+    default R apply(EntryId id, Bytes command) {
+      throw new UnsupportedOperationException("the time is missing: call apply(Entry) or applyAll");
+    }
   }
 
   /** Receives the results of {@link #applyAll}. */

@@ -1,7 +1,7 @@
 package io.balsa.raft.session;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -12,15 +12,19 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A state machine that records all commands. The result is the command's position and text. */
-final class Journal implements StateMachine<String> {
+final class Journal implements StateMachine.Timed<String> {
   private final List<String> lines = new CopyOnWriteArrayList<>();
+
+  volatile long lastTimeMillis;
 
   List<String> lines() {
     return new ArrayList<>(lines);
   }
 
   @Override
-  public String apply(EntryId id, Bytes command) {
+  public String apply(Entry entry) {
+    Bytes command = entry.payload();
+    lastTimeMillis = entry.timeMillis();
     lines.add(command.toUtf8());
     return lines.size() + ":" + command.toUtf8();
   }

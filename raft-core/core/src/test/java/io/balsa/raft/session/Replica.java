@@ -42,7 +42,7 @@ final class Replica {
   List<SessionResult<String>> applyAll(List<Bytes> commands) {
     List<Entry> entries = new ArrayList<>();
     for (Bytes command : commands) {
-      entries.add(Entry.command(new EntryId(1, ++index), command));
+      entries.add(Entry.command(new EntryId(1, ++index), command).withTime(1000 * index));
     }
     return machine.applyAll(entries, new EntryId(1, index));
   }

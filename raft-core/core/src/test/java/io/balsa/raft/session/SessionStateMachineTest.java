@@ -39,6 +39,12 @@ final class SessionStateMachineTest {
   }
 
   @Test
+  void commandKeepsTheTimeOfItsEntry() {
+    replica.command(replica.open(), 0, 0, 1);
+    assertThat(replica.journal.lastTimeMillis).isEqualTo(2000);
+  }
+
+  @Test
   void duplicateCommandInOneBatchIsAppliedOnce() {
     long session = replica.open();
     Bytes command = Replica.numbered(session, 0, 0, 1).encode();

@@ -119,7 +119,7 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
     }
     assertThatThrownBy(() -> store.latest(GROUP))
         .isInstanceOf(StorageException.class)
-        .hasMessageContaining("format 3, written by a newer");
+        .hasMessageContaining("format 4, written by a newer");
   }
 
   /** A valid snapshot of another store may belong to another cluster, even if it ends at the same entry. */

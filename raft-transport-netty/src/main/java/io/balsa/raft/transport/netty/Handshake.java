@@ -38,7 +38,7 @@ import java.util.function.Predicate;
  */
 record Handshake(NodeId self, long clusterId) {
   static final int MAGIC = 0x42414C53; // "BALS"
-  static final int PROTOCOL_VERSION = 3;
+  static final int PROTOCOL_VERSION = 4;
 
   /** The maximum size of a frame's body until the handshake is complete, except for {@link HelloAnswer}. */
   static final int BODY_BYTES_MAX = 1024;

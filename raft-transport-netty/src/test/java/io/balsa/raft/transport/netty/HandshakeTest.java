@@ -95,7 +95,7 @@ final class HandshakeTest {
     assertRefused(
         hello().setProtocolVersion(1),
         HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-        "protocol version 1 instead of 3");
+        "protocol version 1 instead of 4");
   }
 
   @Test

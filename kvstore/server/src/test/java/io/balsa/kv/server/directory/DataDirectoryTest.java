@@ -131,7 +131,7 @@ final class DataDirectoryTest {
     refused(SELF, "is damaged");
     Files.writeString(file, "");
     refused(SELF, "isn't a Balsa identity file");
-    Files.writeString(file, text.replace("balsa-data-format=4", "balsa-data-format=9"));
+    Files.writeString(file, text.replace("balsa-data-format=5", "balsa-data-format=9"));
     refused(SELF, "has the data format 9");
   }
 

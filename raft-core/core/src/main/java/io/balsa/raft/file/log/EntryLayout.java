@@ -13,17 +13,17 @@ import java.util.zip.CRC32C;
  * The format of an entry within a batch record. Each entry has its own checksum, because entries are read individually.
  *
  * <pre>
- *   0          8            12             16        17
- *   +----------+------------+--------------+---------+-----------+
- *   | term     | checksum   | payload size | kind    | payload … |
- *   +----------+------------+--------------+---------+-----------+
+ *   0          8            12             16        17       25
+ *   +----------+------------+--------------+---------+--------+-----------+
+ *   | term     | checksum   | payload size | kind    | time   | payload … |
+ *   +----------+------------+--------------+---------+--------+-----------+
  * </pre>
  *
- * <p>The checksum (CRC-32C) covers the group, index, term, kind and payload. It therefore also reveals an entry at the
- * wrong position.
+ * <p>The checksum (CRC-32C) covers the group, index, term, kind, time and payload. It therefore also reveals an entry
+ * at the wrong position.
  */
 final class EntryLayout {
-  static final int HEADER_BYTES = 17;
+  static final int HEADER_BYTES = 25;
 
   private EntryLayout() {}
 
@@ -37,8 +37,9 @@ final class EntryLayout {
     out.putInt(0);
     out.putInt(entry.payload().size());
     out.put((byte) entry.kind().code());
+    out.putLong(entry.timeMillis());
     entry.payload().writeTo(out);
-    CRC32C crc = begin(group, entry.index(), entry.term(), entry.kind().code());
+    CRC32C crc = begin(group, entry.index(), entry.term(), entry.kind().code(), entry.timeMillis());
     entry.payload().update(crc);
     out.putInt(checksumAt, (int) crc.getValue());
   }
@@ -62,8 +63,9 @@ final class EntryLayout {
     int checksum = in.getInt();
     int payloadBytes = in.getInt();
     int kind = in.get();
+    long timeMillis = in.getLong();
     int end = in.position() + payloadBytes;
-    CRC32C crc = begin(group, index, term, kind);
+    CRC32C crc = begin(group, index, term, kind, timeMillis);
     crc.update(in.slice(in.position(), payloadBytes));
     if (term < 0 || (int) crc.getValue() != checksum) {
       throw new DataCorruptionException(group + ": entry " + index + " is damaged");
@@ -72,22 +74,23 @@ final class EntryLayout {
     Entry.Kind entryKind = Entry.Kind.ofCode(kind);
     if (!withPayload && entryKind != Entry.Kind.MEMBERSHIP) {
       in.position(end);
-      return new Entry(id, entryKind, Bytes.EMPTY);
+      return new Entry(id, entryKind, Bytes.EMPTY, timeMillis);
     }
     byte[] payload = new byte[payloadBytes];
     in.get(payload);
-    return new Entry(id, entryKind, Bytes.wrap(payload));
+    return new Entry(id, entryKind, Bytes.wrap(payload), timeMillis);
   }
 
   /** Returns the checksum of all fields except the payload, which the caller must add. */
-  private static CRC32C begin(GroupId group, long index, long term, int kind) {
+  private static CRC32C begin(GroupId group, long index, long term, int kind, long timeMillis) {
     CRC32C crc = new CRC32C();
     crc.update(
-        ByteBuffer.allocate(3 * Long.BYTES + 1)
+        ByteBuffer.allocate(4 * Long.BYTES + 1)
             .putLong(group.value())
             .putLong(index)
             .putLong(term)
             .put((byte) kind)
+            .putLong(timeMillis)
             .flip());
     return crc;
   }

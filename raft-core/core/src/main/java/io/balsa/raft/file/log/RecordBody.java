@@ -84,6 +84,7 @@ final class RecordBody {
 
   static void write(ByteBuffer out, SnapshotMeta meta) {
     write(out, meta.last());
+    out.putLong(meta.timeMillis());
     write(out, meta.membership().id());
     Bytes membership = meta.membership().membership().encode();
     out.putInt(membership.size());
@@ -127,11 +128,14 @@ final class RecordBody {
 
   static SnapshotMeta readMeta(ByteBuffer in) {
     EntryId last = readId(in);
+    long timeMillis = in.getLong();
     EntryId membershipId = readId(in);
     byte[] membership = new byte[in.getInt()];
     in.get(membership);
     return new SnapshotMeta(
-        last, new MembershipEntry(membershipId, Membership.decode(Bytes.wrap(membership))));
+        last,
+        new MembershipEntry(membershipId, Membership.decode(Bytes.wrap(membership))),
+        timeMillis);
   }
 
   private static EntryId readId(ByteBuffer in) {

@@ -28,7 +28,7 @@ import java.util.zip.CRC32C;
 final class Segment {
   static final int HEADER_BYTES = 40;
 
-  static final int VERSION = 3;
+  static final int VERSION = 4;
 
   /** The page size of the operating system. After a crash, any subset of the pages of a write may be on disk. */
   static final int PAGE_BYTES = 4 << 10;

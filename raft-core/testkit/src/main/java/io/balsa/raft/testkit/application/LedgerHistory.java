@@ -75,7 +75,10 @@ final class LedgerHistory {
     if (outcome instanceof Outcome.Committed<Long> committed) {
       Step step = steps.get(committed.id().index());
       stage.check(
-          new Step(Entry.command(committed.id(), command), committed.result()).equals(step),
+          step != null
+              && step.command().id().equals(committed.id())
+              && step.command().payload().equals(command)
+              && step.hash() == committed.result(),
           "AcknowledgedStays",
           "%s reports %s, but has applied %s",
           replica,

@@ -123,7 +123,8 @@ public final class LogModel {
     if (index == base().index()) {
       return base();
     }
-    return new SnapshotMeta(entry(index).id(), image().membershipAt(index));
+    return new SnapshotMeta(
+        entry(index).id(), image().membershipAt(index), entry(index).timeMillis());
   }
 
   private Entry entry(long index) {

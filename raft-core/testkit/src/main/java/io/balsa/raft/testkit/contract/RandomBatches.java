@@ -74,12 +74,18 @@ public final class RandomBatches {
   }
 
   private Entry entry(GroupId group, EntryId id) {
-    return switch (random.nextInt(12)) {
-      case 0 -> Entry.noop(id);
-      case 1 -> Entry.membership(id, membership());
-      case 2 -> Entry.command(id, Bytes.EMPTY);
-      default -> Entry.command(id, payload(group, id));
-    };
+    Entry entry =
+        switch (random.nextInt(12)) {
+          case 0 -> Entry.noop(id);
+          case 1 -> Entry.membership(id, membership());
+          case 2 -> Entry.command(id, Bytes.EMPTY);
+          default -> Entry.command(id, payload(group, id));
+        };
+    return entry.withTime(timeOf(id));
+  }
+
+  private static long timeOf(EntryId id) {
+    return (id.term() << 36) + id.index();
   }
 
   private Bytes payload(GroupId group, EntryId id) {
@@ -98,7 +104,7 @@ public final class RandomBatches {
     long term = Math.max(1, log.termAt(log.lastIndex()) + random.nextInt(2));
     EntryId last = index == 0 ? EntryId.ZERO : new EntryId(term, index);
     EntryId membershipId = new EntryId(last.term(), between(0, last.index()));
-    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership()));
+    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership()), timeOf(last));
   }
 
   private HardState newHardState(LogModel log) {

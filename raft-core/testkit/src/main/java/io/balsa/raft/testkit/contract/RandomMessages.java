@@ -105,13 +105,14 @@ public final class RandomMessages {
           case 1 -> Entry.command(id, bytes());
           default -> Entry.membership(id, membership());
         };
-    return random.nextBoolean() ? entry.forWitness() : entry;
+    return (random.nextBoolean() ? entry.forWitness() : entry).withTime(number());
   }
 
   private Message snapshotChunk() {
     EntryId last = entryId();
     EntryId changed = new EntryId(last.term(), last.index() / 2);
-    SnapshotMeta meta = new SnapshotMeta(last, new MembershipEntry(changed, membership()));
+    SnapshotMeta meta =
+        new SnapshotMeta(last, new MembershipEntry(changed, membership()), number());
     return new Message.InstallSnapshotRequest(
         number(), meta, random.nextLong(), number(), bytes(), random.nextBoolean());
   }

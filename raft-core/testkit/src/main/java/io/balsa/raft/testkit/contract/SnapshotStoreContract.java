@@ -181,7 +181,9 @@ public abstract class SnapshotStoreContract {
     Membership membership =
         Membership.ofVoters(List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3")));
     return new SnapshotMeta(
-        new EntryId(term, index), new MembershipEntry(new EntryId(1, 1), membership));
+        new EntryId(term, index),
+        new MembershipEntry(new EntryId(1, 1), membership),
+        1_800_000_000_000L);
   }
 
   protected static byte[] content(long seed, int size) {

@@ -89,10 +89,11 @@ public final class CommittedLog implements Property {
     return memberships.subMap(memberships.floorKey(fromIndex), true, throughIndex, true).values();
   }
 
-  /** Checks that a snapshot names a committed entry, and the membership that is in force at this entry. */
+  /** Checks that a snapshot names a committed entry, its time, and the membership that is in force at this entry. */
   public void checkSnapshot(NodeView node, SnapshotMeta meta) {
     if (meta.index() > 0
         && !(holds(meta.last())
+            && timeAt(meta.index()) == meta.timeMillis()
             && memberships
                 .floorEntry(meta.index())
                 .getValue()
@@ -116,6 +117,11 @@ public final class CommittedLog implements Property {
   /** Returns the committed entry at the index, which must not exceed {@link #lastIndex}. */
   public Entry entry(long index) {
     return entries.get(Math.toIntExact(index - 1));
+  }
+
+  /** Returns the time of a committed entry, or 0 for the index 0. */
+  public long timeAt(long index) {
+    return index == 0 ? 0 : entry(index).timeMillis();
   }
 
   public List<Entry> entries() {

@@ -39,6 +39,7 @@ public final class Invariants implements Property {
   private final NothingSentBeforeDurable nothingSentBeforeDurable = new NothingSentBeforeDurable();
   private final WitnessRules witnessRules;
   private final BlankVoterNotAdmitted blankVoterNotAdmitted = new BlankVoterNotAdmitted(committed);
+  private final TimeGrows timeGrows = new TimeGrows(committed);
   private final ConsistentResponses consistentResponses = new ConsistentResponses();
 
   public Invariants(ClusterView cluster) {
@@ -100,6 +101,7 @@ public final class Invariants implements Property {
     committedStays.onDurable(node, batch);
     snapshotCoversBase.onDurable(node, batch);
     voteOnce.onDurable(node, batch);
+    timeGrows.onDurable(node, batch);
   }
 
   @Override

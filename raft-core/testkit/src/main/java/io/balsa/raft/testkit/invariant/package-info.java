@@ -15,6 +15,7 @@
  * <tr><td>{@link io.balsa.raft.testkit.invariant.VoteOnce}</td><td>paper §5.2, Figure 2 (votedFor is persistent)</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.NothingSentBeforeDurable}</td><td>paper Figure 2 ("updated on stable storage before responding"), thesis §3.8</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.TermsGrow}</td><td>paper §5.1</td></tr>
+ * <tr><td>{@link io.balsa.raft.testkit.invariant.TimeGrows}</td><td>decision 1</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.CommitGrows}, {@link io.balsa.raft.testkit.invariant.AppliedGrows}</td><td>paper Figure 2 ("increases monotonically")</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.BoundsOrdered}</td><td>paper Figure 2, §7</td></tr>
  * <tr><td>{@link io.balsa.raft.testkit.invariant.AppliedIsDurable}</td><td>thesis §3.8 (a state machine is never ahead of its own log)</td></tr>

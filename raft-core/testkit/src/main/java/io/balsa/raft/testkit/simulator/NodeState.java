@@ -35,7 +35,9 @@ final class NodeState<S extends StateMachine<?>> implements ReplicaState {
       return Optional.of(new StateStorage.InDirectory<>(machines));
     }
     return simulation.enablesBuiltIn("durable", 0.5)
-        ? Optional.of(new StateStorage.OnHeap<>(machines))
+        ? Optional.of(
+            new StateStorage.OnHeap<>(
+                machines, index -> simulation.invariants().committed().timeAt(index)))
         : Optional.empty();
   }
 

@@ -165,7 +165,11 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
         .stall(
             this instanceof DurableStateMachine ? "balsa-transfer" : "balsa-snapshot",
             10 * simulation.swarm().writeNanos);
-    SnapshotMeta meta = new SnapshotMeta(applied, SnapshotMeta.NONE.membership());
+    SnapshotMeta meta =
+        new SnapshotMeta(
+            applied,
+            SnapshotMeta.NONE.membership(),
+            simulation.invariants().committed().timeAt(applied.index()));
     Snapshot captured = call("capture", () -> machines.capture(state));
     return new Snapshot() {
       @Override

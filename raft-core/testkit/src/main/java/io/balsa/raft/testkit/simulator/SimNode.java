@@ -375,9 +375,12 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
 
   // Further faults. They have no effect on a node that is down.
 
+  /** Sets the monotonic clock ahead, and the wall clock ahead or back. */
   void jumpClock(long nanos) {
     if (!isDown()) {
       process().jumpClock(nanos);
+      long millis = nanos / 1_000_000;
+      process().jumpWallClock(millis % 2 == 0 ? millis : -millis);
     }
   }
 

@@ -5,6 +5,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
+import java.util.function.LongUnaryOperator;
 
 /** Where one node keeps a durable state across crashes. */
 interface StateStorage<S extends StateMachine<?>> {
@@ -21,10 +22,12 @@ interface StateStorage<S extends StateMachine<?>> {
   /** Makes any state machine durable, by keeping a snapshot of its last flush. */
   final class OnHeap<S extends StateMachine<?>> implements StateStorage<S> {
     private final Machines<S> machines;
+    private final LongUnaryOperator timeAt;
     private EntryId flushed = EntryId.ZERO;
     private byte[] content = {};
 
-    OnHeap(Machines<S> machines) {
+    OnHeap(Machines<S> machines, LongUnaryOperator timeAt) {
+      this.timeAt = timeAt;
       this.machines = machines;
     }
 
@@ -32,7 +35,8 @@ interface StateStorage<S extends StateMachine<?>> {
     public S open() {
       S state = machines.create();
       if (flushed.index() > 0) {
-        States.restore(state, new SnapshotMeta(flushed, SnapshotMeta.NONE.membership()), content);
+        SnapshotMeta meta = new SnapshotMeta(flushed, SnapshotMeta.NONE.membership());
+        States.restore(state, meta.withTime(timeAt.applyAsLong(flushed.index())), content);
       }
       return state;
     }

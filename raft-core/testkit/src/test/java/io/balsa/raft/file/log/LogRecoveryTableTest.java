@@ -66,7 +66,11 @@ final class LogRecoveryTableTest {
       store.compact(GROUP, new SnapshotMeta(new EntryId(1, index), SnapshotMeta.NONE.membership()));
     }
     Path last = onlySegment();
-    assertThat(disk.content(last)[(int) severalPages - 1000]).as("old record").isNotZero();
+    assertThat(
+            new String(
+                disk.content(last), (int) severalPages - 1500, 500, StandardCharsets.ISO_8859_1))
+        .as("old record")
+        .contains("xxxxxxxx");
     disk = disk.killProcess();
     Bytes before = Bytes.wrap(disk.content(last));
     assertThat(AuditedLog.isIntact(disk, DIRECTORY)).isTrue();
@@ -167,10 +171,10 @@ final class LogRecoveryTableTest {
     write(1, 3);
     replaceStore("balsa file log, format 4, id 00000000000000ff\n");
     assertRejected(
-        "has format 4, written by an older version of Balsa; this version reads only format 5");
-    replaceStore("balsa file log, format 6, id 00000000000000ff\n");
+        "has format 4, written by an older version of Balsa; this version reads only format 6");
+    replaceStore("balsa file log, format 7, id 00000000000000ff\n");
     assertRejected(
-        "has format 6, written by a newer version of Balsa; this version reads only format 5");
+        "has format 7, written by a newer version of Balsa; this version reads only format 6");
     replaceStore("balsa snapshots, format 3, id 00000000000000ff\n");
     assertRejected("contains 'balsa snapshots', not 'balsa file log'");
   }

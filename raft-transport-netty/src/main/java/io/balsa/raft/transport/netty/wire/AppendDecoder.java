@@ -58,6 +58,7 @@ final class AppendDecoder {
     long term = 0;
     long index = 0;
     int kind = 0;
+    long time = 0;
     Bytes payload = Bytes.EMPTY;
     int outerLimit = in.pushLimit(in.readRawVarint32());
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -66,13 +67,14 @@ final class AppendDecoder {
         case AppendEncoder.ENTRY_INDEX -> index = in.readUInt64();
         case AppendEncoder.ENTRY_KIND -> kind = in.readUInt32();
         case AppendEncoder.ENTRY_PAYLOAD -> payload = readPayload();
+        case AppendEncoder.ENTRY_TIME -> time = in.readUInt64();
         default -> skip(tag);
       }
     }
     in.popLimit(outerLimit);
     EntryId id =
         new EntryId(MessageDecoder.atLeast0(term, "term"), MessageDecoder.atLeast0(index, "index"));
-    return MessageDecoder.entry(id, kind, payload);
+    return MessageDecoder.entry(id, kind, payload, time);
   }
 
   private Bytes readPayload() throws IOException {

@@ -24,6 +24,7 @@ final class AppendEncoder {
   static final int ENTRY_INDEX = 2 << 3;
   static final int ENTRY_KIND = 3 << 3;
   static final int ENTRY_PAYLOAD = (4 << 3) | 2;
+  static final int ENTRY_TIME = 5 << 3;
 
   /** Payloads above this size aren't copied, but inserted between slices of the encoded array. */
   private static final int COPIED_BYTES_MAX = 4096;
@@ -55,6 +56,7 @@ final class AppendEncoder {
       id(entry.id());
       number(ENTRY_KIND, entry.kind().code());
       payload(entry.payload());
+      number(ENTRY_TIME, entry.timeMillis());
     }
     number(LEADER_COMMIT, m.leaderCommit());
     cut();
@@ -122,6 +124,7 @@ final class AppendEncoder {
     int payload = entry.payload().size();
     return sizeOf(entry.id())
         + sizeOf(entry.kind().code())
+        + sizeOf(entry.timeMillis())
         + (payload == 0 ? 0 : withLength(payload));
   }
 

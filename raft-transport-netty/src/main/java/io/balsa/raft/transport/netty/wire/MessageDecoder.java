@@ -184,25 +184,14 @@ final class MessageDecoder {
     return new Message.HostHeartbeat(w.getStartId(), w.getWanted());
   }
 
-  static Entry entry(EntryId id, int kind, Bytes payload) throws WireFormatException {
-    return switch (kind(kind)) {
-      case NOOP, OMITTED -> withoutPayload(id, kind(kind), payload);
-      case COMMAND -> Entry.command(id, payload);
-      case MEMBERSHIP -> membershipEntry(id, payload);
-    };
-  }
-
-  private static Entry withoutPayload(EntryId id, Entry.Kind kind, Bytes payload)
-      throws WireFormatException {
-    if (!payload.isEmpty()) {
+  static Entry entry(EntryId id, int code, Bytes payload, long time) throws WireFormatException {
+    Entry.Kind kind = kind(code);
+    if (kind == Entry.Kind.MEMBERSHIP) {
+      membership(payload); // validates the payload: an invalid entry in the log would stop the node
+    } else if (kind != Entry.Kind.COMMAND && !payload.isEmpty()) {
       throw new WireFormatException("the entry " + id + " of kind " + kind + " has a payload");
     }
-    return new Entry(id, kind, Bytes.EMPTY);
-  }
-
-  private static Entry membershipEntry(EntryId id, Bytes payload) throws WireFormatException {
-    membership(payload); // validates the payload: an invalid entry in the log would stop the node
-    return new Entry(id, Entry.Kind.MEMBERSHIP, payload);
+    return new Entry(id, kind, payload, atLeast0(time, "time"));
   }
 
   private static Entry.Kind kind(int code) throws WireFormatException {
@@ -224,7 +213,8 @@ final class MessageDecoder {
               + " can't contain the later membership entry "
               + changed);
     }
-    return new SnapshotMeta(last, new MembershipEntry(changed, membership));
+    return new SnapshotMeta(
+        last, new MembershipEntry(changed, membership), atLeast0(wire.getTimeMillis(), "time"));
   }
 
   private static Membership membership(Bytes encoded) throws WireFormatException {

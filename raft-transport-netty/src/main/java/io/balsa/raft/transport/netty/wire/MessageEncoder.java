@@ -196,6 +196,7 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
   private static WireSnapshotMeta meta(SnapshotMeta meta) {
     return WireSnapshotMeta.newBuilder()
         .setLast(id(meta.last()))
+        .setTimeMillis(meta.timeMillis())
         .setMembershipId(id(meta.membership().id()))
         .setMembership(PayloadBytes.toWire(meta.membership().membership().encode()))
         .build();

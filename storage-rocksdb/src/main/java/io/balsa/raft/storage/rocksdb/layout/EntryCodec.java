@@ -10,21 +10,21 @@ import java.nio.ByteBuffer;
 /** Encodes and decodes the value of an entry's row. */
 public final class EntryCodec {
   /*
-   *   0         4               12      13
-   *   +---------+---------------+-------+-------------------+
-   *   | CRC32C  | term        8 | kind 1| payload           |
-   *   +---------+---------------+-------+-------------------+
+   *   0         4               12      13       21
+   *   +---------+---------------+-------+--------+-------------------+
+   *   | CRC32C  | term        8 | kind 1| time 8 | payload           |
+   *   +---------+---------------+-------+--------+-------------------+
    *
    * The checksum also covers the key (see RowChecksum), which contains the group and index.
    */
-  private static final int HEADER_BYTES = RowChecksum.BYTES + 9;
+  private static final int HEADER_BYTES = RowChecksum.BYTES + 17;
 
   private EntryCodec() {}
 
   public static byte[] encode(byte[] key, Entry entry) {
     byte[] row = new byte[HEADER_BYTES + entry.payload().size()];
     ByteBuffer out = ByteBuffer.wrap(row).position(RowChecksum.BYTES);
-    out.putLong(entry.term()).put((byte) entry.kind().code());
+    out.putLong(entry.term()).put((byte) entry.kind().code()).putLong(entry.timeMillis());
     entry.payload().copyTo(row, HEADER_BYTES);
     return RowChecksum.seal(key, row);
   }
@@ -35,7 +35,9 @@ public final class EntryCodec {
     try {
       EntryId id = new EntryId(body.getLong(), KeyLayout.indexOf(key));
       Entry.Kind kind = Entry.Kind.ofCode(body.get());
-      return new Entry(id, kind, Bytes.wrap(value, HEADER_BYTES, value.length - HEADER_BYTES));
+      long timeMillis = body.getLong();
+      return new Entry(
+          id, kind, Bytes.wrap(value, HEADER_BYTES, value.length - HEADER_BYTES), timeMillis);
     } catch (RuntimeException e) {
       throw new DataCorruptionException(
           KeyLayout.describe(key) + " is invalid: " + e.getMessage(), e);

@@ -29,14 +29,14 @@ public final class RowCodec {
    *               |     |        | term 8, index 8       |             |
    *               +-----+--------+-----------------------+-------------+
    *
-   *   base        +-----+--------+---------+------------+------------+-----------------+
-   *               | CRC | last's | last's  | member-    | member-    | membership,     |
-   *               |     | term 8 | index 8 | ship's     | ship's     | as in a log     |
-   *               |     |        |         | term 8     | index 8    | entry           |
-   *               +-----+--------+---------+------------+------------+-----------------+
+   *   base        +-----+--------+---------+--------+------------+------------+-----------------+
+   *               | CRC | last's | last's  | last's | member-    | member-    | membership,     |
+   *               |     | term 8 | index 8 | time 8 | ship's     | ship's     | as in a log     |
+   *               |     |        |         |        | term 8     | index 8    | entry           |
+   *               +-----+--------+---------+--------+------------+------------+-----------------+
    */
   private static final int HARD_STATE_IDS_BYTES = 40;
-  private static final int BASE_IDS_BYTES = 32;
+  private static final int BASE_FIXED_BYTES = 40;
 
   private RowCodec() {}
 
@@ -71,9 +71,10 @@ public final class RowCodec {
 
   public static byte[] encodeBase(byte[] key, SnapshotMeta base) {
     Bytes membership = base.membership().membership().encode();
-    byte[] row = new byte[RowChecksum.BYTES + BASE_IDS_BYTES + membership.size()];
+    byte[] row = new byte[RowChecksum.BYTES + BASE_FIXED_BYTES + membership.size()];
     ByteBuffer out = ByteBuffer.wrap(row).position(RowChecksum.BYTES);
     putId(out, base.last());
+    out.putLong(base.timeMillis());
     putId(out, base.membership().id());
     membership.writeTo(out);
     return RowChecksum.seal(key, row);
@@ -97,9 +98,10 @@ public final class RowCodec {
 
   private static SnapshotMeta base(ByteBuffer in) {
     EntryId last = getId(in);
+    long timeMillis = in.getLong();
     EntryId membershipId = getId(in);
     Membership membership = Membership.decode(Bytes.copyOf(in));
-    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership));
+    return new SnapshotMeta(last, new MembershipEntry(membershipId, membership), timeMillis);
   }
 
   private static void putId(ByteBuffer out, EntryId id) {

@@ -1,0 +1,41 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.PersistBatch;
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Warns once per term if the time of new entries is far ahead of this node's clock. Used only on the event loop. */
+final class ClockSkewLog {
+  private static final Logger log = LoggerFactory.getLogger(ClockSkewLog.class);
+  private static final long AHEAD_MILLIS_MAX = 60_000;
+
+  private final HostContext host;
+  private final GroupId group;
+  private long warnedTerm;
+
+  ClockSkewLog(HostContext host, GroupId group) {
+    this.host = host;
+    this.group = group;
+  }
+
+  void onAppended(PersistBatch batch) {
+    if (batch.entries().isEmpty()) {
+      return;
+    }
+    Entry last = batch.entries().get(batch.entries().size() - 1);
+    long aheadMillis = last.timeMillis() - host.runtime().currentTimeMillis();
+    if (aheadMillis > AHEAD_MILLIS_MAX && last.term() > warnedTerm) {
+      warnedTerm = last.term();
+      log.warn(
+          "{}/{}: the log's time {} is {} s ahead of this node's clock. Synchronize the clocks of"
+              + " all members. The log's time stands still until the leader's clock reaches it",
+          host.self(),
+          group,
+          Instant.ofEpochMilli(last.timeMillis()),
+          aheadMillis / 1000);
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.balsa.raft.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.OfflineLog;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.PersistBatch;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The time of entries, as a state machine and a reader of the log see it. */
+@Timeout(60)
+final class EntryTimeTest {
+  private static final GroupId GROUP = GroupId.DEFAULT;
+  private static final NodeId A = NodeId.of("a");
+  private static final Membership ALONE = Membership.ofVoters(List.of(A));
+  private static final EntryId BASE = new EntryId(1, 1);
+  private static final long TOMORROW = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
+
+  private final MemoryLogStore log = new MemoryLogStore();
+
+  @Test
+  void commandHasTheLeadersTime() {
+    OfflineLog.bootstrap(log, GROUP, BASE, ALONE);
+    long before = System.currentTimeMillis();
+
+    assertThat(timeOfNextCommand()).isBetween(before, System.currentTimeMillis());
+  }
+
+  @Test
+  void timeContinuesFromTheBaseOfAnEmptyLog() {
+    OfflineLog.bootstrap(log, GROUP, BASE, TOMORROW, ALONE);
+
+    assertThat(timeOfNextCommand()).isEqualTo(TOMORROW);
+  }
+
+  @Test
+  void timeContinuesFromTheLastEntryAfterTheLossOfTheMajority() {
+    OfflineLog.bootstrap(log, GROUP, BASE, ALONE);
+    List<Entry> ahead = List.of(Entry.noop(new EntryId(1, 2)).withTime(TOMORROW));
+    log.persist(List.of(new PersistBatch(GROUP, 2, Optional.empty(), Optional.empty(), ahead)));
+    var unused =
+        OfflineLog.makeOnlyVoter(
+            log, new MemorySnapshotStore(), GROUP, A, Optional.of(BASE), Membership::data);
+
+    assertThat(timeOfNextCommand()).isEqualTo(TOMORROW);
+  }
+
+  private long timeOfNextCommand() {
+    try (RaftNode<Entry> node =
+        RaftNode.builder(A, new Echo())
+            .logStore(log.reopen())
+            .snapshotStore(new MemorySnapshotStore())
+            .transport(new MemoryNetwork().transport(A))
+            .start()) {
+      assertThat(node.awaitLeader(Duration.ofSeconds(20))).isEqualTo(A);
+      Entry applied = ((Outcome.Committed<Entry>) node.propose(Bytes.utf8("now")).join()).result();
+      assertThat(node.readLog(applied.index()).join().commands()).containsExactly(applied);
+      return applied.timeMillis();
+    }
+  }
+
+  private static final class Echo implements StateMachine.Timed<Entry>, DurableStateMachine<Entry> {
+    @Override
+    public Entry apply(Entry command) {
+      return command;
+    }
+
+    @Override
+    public EntryId lastApplied() {
+      return BASE;
+    }
+
+    @Override
+    public EntryId flush() {
+      return BASE;
+    }
+
+    @Override
+    public Snapshot capture() {
+      return sink -> {};
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+  }
+}
