@@ -4,21 +4,22 @@ import io.balsa.raft.model.Entry;
 import java.util.List;
 
 /**
- * Consecutive committed commands, which {@link RaftNode#readLog} has read.
+ * Consecutive committed entries, which {@link RaftNode#readLog} has read.
  *
- * @param commands the commands in log order. The list is empty if all entries that were read are internal, such as
- *     changes of the membership
- * @param nextIndex the index from which to continue
+ * @param entries at least one entry, including internal ones such as changes of the membership
  */
-public record LogBatch(List<Entry> commands, long nextIndex) {
+public record LogBatch(List<Entry> entries) {
   public LogBatch {
-    commands = List.copyOf(commands);
+    entries = List.copyOf(entries);
   }
 
-  /** Creates a batch from consecutive entries of all kinds. */
-  static LogBatch of(List<Entry> entries) {
-    return new LogBatch(
-        entries.stream().filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList(),
-        entries.get(entries.size() - 1).index() + 1);
+  /** Returns the commands in log order; none if all entries are internal. */
+  public List<Entry> commands() {
+    return entries.stream().filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
+  }
+
+  /** Returns the index from which to continue. */
+  public long nextIndex() {
+    return entries.get(entries.size() - 1).index() + 1;
   }
 }

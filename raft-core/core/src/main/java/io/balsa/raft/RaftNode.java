@@ -9,6 +9,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -115,6 +117,11 @@ public final class RaftNode<R> implements AutoCloseable {
       case LEASE -> driver.readLeased(readIndex -> query.get());
       case LOCAL -> driver.readApplied(readIndex -> query.get());
     };
+  }
+
+  /** Like a {@link ReadMode#LOCAL} query, which also receives the last entry and the membership of the state. */
+  public <T> CompletableFuture<T> queryApplied(Function<SnapshotMeta, T> query) {
+    return driver.readApplied(readIndex -> query.apply(driver.appliedMeta()));
   }
 
   /**
@@ -261,7 +268,7 @@ public final class RaftNode<R> implements AutoCloseable {
     if (fromIndex < 1) {
       throw new IllegalArgumentException("the first index of a log is 1, not " + fromIndex);
     }
-    return driver.readLog(fromIndex).thenApply(LogBatch::of);
+    return driver.readLog(fromIndex).thenApply(LogBatch::new);
   }
 
   /**

@@ -488,7 +488,7 @@ final class GroupApplier<R> {
     }
   }
 
-  private SnapshotMeta meta() {
+  SnapshotMeta meta() {
     return new SnapshotMeta(applied, membership, timeMillis);
   }
 }

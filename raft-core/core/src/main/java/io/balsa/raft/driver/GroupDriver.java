@@ -14,6 +14,7 @@ import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
@@ -199,6 +200,11 @@ public final class GroupDriver<R> {
     CompletableFuture<List<Entry>> result = new NodeFuture<>(this);
     applier.logReader().read(fromIndex, result);
     return result;
+  }
+
+  /** Describes the state machine's state. Called only on the apply thread. */
+  public SnapshotMeta appliedMeta() {
+    return applier.meta();
   }
 
   HostDriver driver() {

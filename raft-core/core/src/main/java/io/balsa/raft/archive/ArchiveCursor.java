@@ -1,0 +1,175 @@
+package io.balsa.raft.archive;
+
+import io.balsa.raft.LogBatch;
+import io.balsa.raft.archive.ObjectCodec.SegmentBody;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/** Reads each entry of a timeline once and in order. For one thread at a time. A failed call can be repeated. */
+public final class ArchiveCursor {
+  private static final int READ_AHEAD_SEGMENTS = 8;
+
+  private final TimelineReader reader;
+  private final List<ArchivedObject> listed = new ArrayList<>();
+  private final Map<ArchivedObject, CompletableFuture<Optional<SegmentBody>>> fetched =
+      new HashMap<>();
+
+  /** The last entry that was returned. Its term is 0 if only its index is known. */
+  private Position position;
+
+  /**
+   * Consecutive entries of all kinds, at least one.
+   *
+   * @param checkpoint the application's checkpoint for the last entry, or empty
+   */
+  public record Segment(String name, List<Entry> entries, Bytes checkpoint) {}
+
+  ArchiveCursor(TimelineReader reader, Position position) {
+    this.reader = reader;
+    this.position = position;
+  }
+
+  /** Returns the last entry that was read or restored. After {@link TimelineReader#after}, its time is 0 at first. */
+  public LogPoint position() {
+    return position.point();
+  }
+
+  /**
+   * Reads the next entries. Returns empty at the end of the archive; a later call may then find more.
+   *
+   * @throws ArchiveException if the next entry is damaged or missing, also if it was in the last segment
+   */
+  public Optional<Segment> next() throws IOException {
+    List<ArchiveException> damage = new ArrayList<>();
+    Optional<Segment> next = readListed(damage);
+    if (next.isPresent()) {
+      return next;
+    }
+    // The head is read before the listing, which must then contain all entries up to its end.
+    long end = Long.MAX_VALUE;
+    ArchiveException headDamage = null;
+    try {
+      end = reader.head().end().index();
+    } catch (ArchiveException e) {
+      headDamage = e;
+    }
+    damage.clear();
+    long gapEnd = end;
+    List<ArchivedObject> page = reader.segments(position.index());
+    for (; !page.isEmpty(); page = reader.segmentsAfter(page.get(page.size() - 1).name())) {
+      listed.addAll(page);
+      next = readListed(damage);
+      if (next.isPresent()) {
+        return next;
+      }
+      for (ArchivedObject later : page) {
+        long before = later.firstIndex() - 1;
+        gapEnd = gapEnd > position.index() ? Math.min(gapEnd, before) : before;
+      }
+    }
+    if (headDamage != null) {
+      damage.add(headDamage);
+    } else if (gapEnd > position.index()) {
+      damage.add(missing(gapEnd));
+    }
+    if (!damage.isEmpty()) {
+      throw damage.get(0).withRestorable(position());
+    }
+    return next;
+  }
+
+  /** Applies the entries within the limit, and returns the last one. The cursor can't be used afterwards. */
+  <R> Position replay(StateMachine<R> machine, LogPoint limit) throws IOException {
+    Position applied = position;
+    while (applied.equals(position) && applied.index() < limit.index()) {
+      List<Entry> entries = next().map(Segment::entries).orElse(List.of());
+      if (entries.isEmpty() && limit.index() != Long.MAX_VALUE) {
+        throw missing(limit.index()).withRestorable(position());
+      }
+      entries = entries.stream().takeWhile(entry -> limit.includes(LogPoint.of(entry))).toList();
+      if (entries.isEmpty()) {
+        break;
+      }
+      Entry last = entries.get(entries.size() - 1);
+      machine.applyAll(new LogBatch(entries).commands(), last.id(), new IgnoredResults<>());
+      applied = Position.of(last);
+    }
+    return applied;
+  }
+
+  private ArchiveException missing(long lastIndex) {
+    return new ArchiveException(
+        reader.names.prefix(ObjectNames.LOG, lastIndex) + "*",
+        "is missing, with the entries " + (position.index() + 1) + " to " + lastIndex);
+  }
+
+  /** Tries each listed segment that contains the next entry. Clears the list if none is intact. */
+  private Optional<Segment> readListed(List<ArchiveException> damage) throws IOException {
+    listed.removeIf(object -> object.last().index() <= position.index());
+    reader.archive.readAhead.ifPresent(this::readAhead);
+    for (ArchivedObject object : listed) {
+      try {
+        if (object.firstIndex() <= position.index() + 1) {
+          return Optional.of(read(object));
+        }
+      } catch (ArchiveException e) {
+        damage.add(e);
+      }
+    }
+    listed.clear();
+    return Optional.empty();
+  }
+
+  private Segment read(ArchivedObject object) throws IOException {
+    var early = Optional.ofNullable(fetched.remove(object)).flatMap(CompletableFuture::join);
+    SegmentBody body =
+        early.isPresent() ? early.get() : reader.archive.get(object.name(), ObjectCodec::segment);
+    List<Entry> entries = body.entries();
+    Position last = Position.of(entries.get(entries.size() - 1));
+    if (body.previous().index() + 1 != object.firstIndex() || !last.point().equals(object.last())) {
+      throw new ArchiveException(object.name(), "contains other entries than its name says");
+    }
+    int known = (int) (position.index() - body.previous().index());
+    Position previous = known == 0 ? body.previous() : Position.of(entries.get(known - 1));
+    if (position.term() != 0 && !previous.equals(position)) {
+      throw new ArchiveException(object.name(), "continues another cluster's log");
+    }
+    position = last;
+    return new Segment(object.name(), entries.subList(known, entries.size()), body.checkpoint());
+  }
+
+  private void readAhead(Executor executor) {
+    List<ArchivedObject> window = listed.subList(0, Math.min(listed.size(), READ_AHEAD_SEGMENTS));
+    fetched.keySet().retainAll(window);
+    for (ArchivedObject object : window) {
+      if (!fetched.containsKey(object)) {
+        fetched.put(object, CompletableFuture.supplyAsync(() -> tryFetch(object), executor));
+      }
+    }
+  }
+
+  private Optional<SegmentBody> tryFetch(ArchivedObject object) {
+    try {
+      return Optional.of(reader.archive.get(object.name(), ObjectCodec::segment));
+    } catch (IOException e) {
+      return Optional.empty(); // read() repeats the call and reports its failure
+    }
+  }
+
+  private static final class IgnoredResults<R> implements StateMachine.Results<R> {
+    @Override
+    public void add(R result) {}
+
+    @Override
+    public void refuse(String reason) {}
+  }
+}

@@ -1,0 +1,44 @@
+package io.balsa.raft.archive;
+
+import io.balsa.raft.model.InvalidConfigException;
+import java.time.Duration;
+
+/**
+ * The settings of an {@link Archiver}. All must be positive.
+ *
+ * @param uploadInterval how long an applied entry waits for its upload at most, while the store keeps up
+ * @param snapshotInterval the time span of the entries after which a new snapshot is uploaded
+ * @param snapshotLogBytes the size of the entries after which a new snapshot is uploaded, unless the last one is larger
+ * @param retention how long each moment remains restorable at least
+ * @param bufferBytes the memory for entries that wait for the store. An object has about an eighth of this size
+ */
+public record ArchiverConfig(
+    Duration uploadInterval,
+    Duration snapshotInterval,
+    long snapshotLogBytes,
+    Duration retention,
+    int bufferBytes) {
+  /** Uploads each second, takes a snapshot after an hour or 256 MiB, retains 7 days, and buffers 16 MiB. */
+  public static final ArchiverConfig DEFAULT =
+      new ArchiverConfig(
+          Duration.ofSeconds(1), Duration.ofHours(1), 256 << 20, Duration.ofDays(7), 16 << 20);
+
+  public ArchiverConfig {
+    if (uploadInterval.toMillis() <= 0
+        || snapshotInterval.toMillis() <= 0
+        || snapshotLogBytes <= 0
+        || retention.toMillis() <= 0
+        || bufferBytes <= 0) {
+      throw new InvalidConfigException("the archiver's times and sizes must be positive");
+    }
+  }
+
+  public ArchiverConfig withRetention(Duration value) {
+    return new ArchiverConfig(
+        uploadInterval, snapshotInterval, snapshotLogBytes, value, bufferBytes);
+  }
+
+  int objectBytes() {
+    return Math.min(bufferBytes / 8 + 1, ObjectStore.BYTES_MAX / 8);
+  }
+}

@@ -1,0 +1,64 @@
+package io.balsa.raft.archive;
+
+import io.balsa.raft.spi.StateMachine;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a snapshot part by part. A state machine receives only bytes whose checksum was verified. */
+final class SnapshotDownload extends InputStream {
+  private final Archive archive;
+  private final ObjectCodec.Manifest manifest;
+  private ByteBuffer part = ByteBuffer.allocate(0);
+  private long nextPart;
+  private @Nullable IOException failure;
+
+  SnapshotDownload(Archive archive, ObjectCodec.Manifest manifest) {
+    this.archive = archive;
+    this.manifest = manifest;
+  }
+
+  /** Throws the failure of a part, even if the state machine wraps or ignores it. */
+  void restore(StateMachine<?> machine) throws IOException {
+    try {
+      machine.restore(manifest.meta(), new DataInputStream(new BufferedInputStream(this)));
+    } catch (IOException | RuntimeException e) {
+      if (failure == null) {
+        throw e;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  @Override
+  public int read() throws IOException {
+    return fill() ? Byte.toUnsignedInt(part.get()) : -1;
+  }
+
+  @Override
+  public int read(byte[] target, int offset, int length) throws IOException {
+    if (!fill()) {
+      return -1;
+    }
+    int count = Math.min(length, part.remaining());
+    part.get(target, offset, count);
+    return count;
+  }
+
+  private boolean fill() throws IOException {
+    try {
+      for (; !part.hasRemaining() && nextPart < manifest.parts(); nextPart++) {
+        part = archive.get(manifest.partPrefix() + nextPart, body -> body);
+      }
+      return part.hasRemaining();
+    } catch (IOException e) {
+      failure = e;
+      throw e;
+    }
+  }
+}
