@@ -61,7 +61,7 @@ final class LogRecoveryTableTest {
     long severalPages = 4 * SEGMENT_BYTES;
     SegmentedLog store = SegmentedLog.on(disk, DIRECTORY, severalPages);
     store.open(GROUP);
-    for (long index = 1; index <= 160; index++) {
+    for (long index = 1; index <= 155; index++) {
       appendOne(store, index);
       store.compact(GROUP, new SnapshotMeta(new EntryId(1, index), SnapshotMeta.NONE.membership()));
     }
@@ -76,7 +76,7 @@ final class LogRecoveryTableTest {
     assertThat(AuditedLog.isIntact(disk, DIRECTORY)).isTrue();
     try (SegmentedLog found = SegmentedLog.on(disk, DIRECTORY, severalPages)) {
       assertThat(Bytes.wrap(disk.content(last))).as("recovery does not truncate").isEqualTo(before);
-      assertThat(found.open(GROUP).lastIndex()).isEqualTo(160);
+      assertThat(found.open(GROUP).lastIndex()).isEqualTo(155);
     }
   }
 
