@@ -46,6 +46,7 @@ class ReadmeTest {
     "orders, main/java/io/balsa/examples/readme/OrdersExample.java",
     "order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
+    "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
     "priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
     "witness, main/java/io/balsa/examples/readme/MembershipExample.java",
@@ -77,6 +78,7 @@ class ReadmeTest {
     "job-limit job-timeout, main/java/io/balsa/examples/readme/JobLimitExample.java",
     "orders order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
+    "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
     "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"

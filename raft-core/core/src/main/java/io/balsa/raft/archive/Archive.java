@@ -77,7 +77,12 @@ public final class Archive {
     } else if (ids.size() == 1) {
       return read(ids.first());
     }
-    List<TimelineHead> heads = timelines();
+    List<TimelineHead> heads;
+    try {
+      heads = timelines();
+    } catch (ArchiveException e) {
+      throw e.withAdvice("; can't choose among the timelines " + ids + ": specify one");
+    }
     List<TimelineHead> started =
         heads.stream().filter(head -> head.startMillis() <= timeMillis).toList();
     TimelineHead chosen = heads.get(Math.max(0, started.size() - 1));

@@ -21,6 +21,10 @@ public final class ArchiveException extends IOException {
     this.restorable = restorable;
   }
 
+  ArchiveException withAdvice(String advice) {
+    return new ArchiveException(getMessage() + advice, object, restorable);
+  }
+
   ArchiveException withRestorable(@Nullable LogPoint point) {
     String advice =
         point == null

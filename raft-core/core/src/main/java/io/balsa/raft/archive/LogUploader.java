@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +42,9 @@ final class LogUploader {
   private long dueNanos;
   private long startMillis;
 
+  /** Whether the head contradicts this log. It is remembered, because a compaction removes the evidence. */
+  private volatile boolean isOtherLog;
+
   /** A segment. Without a body, only the head moves to {@code last}, and the archive has a gap. */
   private record Upload(long firstIndex, Position last, Bytes body) {}
 
@@ -61,22 +65,26 @@ final class LogUploader {
 
   /** After a read barrier, this node has applied every entry that any leader of this log has archived. */
   private CompletableFuture<Optional<TimelineHead>> compareWithLog(Optional<TimelineHead> head) {
-    Position end = head.map(at -> new Position(at.endTerm(), at.end())).orElse(null);
+    if (head.isEmpty()) {
+      return CompletableFuture.completedFuture(head);
+    }
+    Position end = new Position(head.get().endTerm(), head.get().end());
     return node.readBarrier()
-        .thenCompose(
-            applied ->
-                end == null || end.index() > applied
-                    ? CompletableFuture.completedFuture(end == null)
-                    : read(end.index())
-                        .thenApply(log -> log.isEmpty() || Position.of(log.get(0)).equals(end)))
-        .thenCompose(
-            isSameLog ->
-                isSameLog
-                    ? CompletableFuture.completedFuture(head)
-                    : CompletableFuture.failedFuture(
-                        new ArchiveException(
-                            session.reader.names.head(),
-                            "describes another log: a new or restored cluster needs a new timeline")));
+        .thenCompose(applied -> read(Math.min(applied, end.index())))
+        .thenApply(
+            log -> {
+              isOtherLog |=
+                  log.isEmpty()
+                      ? end.index() > node.status().appliedIndex()
+                      : !Position.of(log.get(0)).equals(end);
+              if (isOtherLog) {
+                String problem =
+                    "describes another log: a new or restored cluster needs a new timeline";
+                throw new CompletionException(
+                    new ArchiveException(session.reader.names.head(), problem));
+              }
+              return head;
+            });
   }
 
   private void resume(Optional<TimelineHead> head) {

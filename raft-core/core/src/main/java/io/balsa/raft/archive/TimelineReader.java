@@ -182,9 +182,8 @@ public final class TimelineReader {
     Position last = restoreSnapshot(machine, limit).replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());
     long time = last.point().timeMillis();
-    if (machine instanceof DurableStateMachine<?> durable) {
-      var unused = durable.flush();
-    } else {
+    // A durable state that records only commands can end before the last entry.
+    if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
       SnapshotMeta meta = new SnapshotMeta(id, new MembershipEntry(id, members), time);
       try (Snapshot state = machine.capture();
           SnapshotStore.Writer writer = snapshots.create(group, meta)) {

@@ -1,0 +1,251 @@
+package io.balsa.raft.testkit.archive;
+
+import static io.balsa.raft.testkit.archive.ArchivedGroup.CONFIG;
+import static io.balsa.raft.testkit.archive.ArchivedGroup.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiveCursor;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.testkit.archive.ArchivedGroup.Member;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+final class ArchiverTest {
+  private static final Timeline FIRST = Timeline.first("t1");
+
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final MapStore store = new MapStore();
+  private final Archive archive = new Archive(store, Optional.empty());
+  private final TimelineReader reader = archive.read(FIRST.id());
+
+  private ArchivedGroup start(int size) {
+    return new ArchivedGroup(runtime, size, archive, FIRST, CONFIG);
+  }
+
+  @Test
+  void everyMomentIsRestorableByIndexAndTime() throws IOException {
+    ArchivedGroup group = start(1);
+    long last = group.write(100);
+    group.flush();
+
+    assertThat(reader.snapshots()).hasSize(3);
+    for (long index = 2; index <= last; index++) {
+      LogPoint point = group.restore(reader, LogPoint.ofIndex(index));
+      assertThat(point.index()).isEqualTo(index);
+      assertThat(group.restore(reader, LogPoint.ofTime(point.timeMillis() + 1))).isEqualTo(point);
+    }
+    for (ArchivedObject segment : reader.segments(1)) {
+      assertThat(reader.checkpoint(segment).getLong(0))
+          .isEqualTo(group.states.get(segment.last().index()));
+    }
+    assertThatThrownBy(() -> group.restore(reader, LogPoint.ofIndex(last + 1)))
+        .hasMessageContaining("(index " + last + ")");
+  }
+
+  @Test
+  void cursorTailsWithinTheUploadIntervalAndIdleGroupMakesNoCalls() throws IOException {
+    ArchivedGroup group = start(1);
+    ArchiveCursor cursor = reader.after(1);
+    for (int i = 0; i < 50; i++) {
+      long last = group.write(1);
+      var unused = cursor.next();
+      assertThat(cursor.position().index()).isGreaterThanOrEqualTo(last - 5);
+    }
+    group.flush();
+    store.calls = 0;
+    runtime.advance(Duration.ofMinutes(2));
+    assertThat(store.calls).isZero();
+    assertThat(group.leader().archiver().status().lag()).isZero();
+  }
+
+  @Test
+  void newLeaderContinuesAtOnceWithoutSnapshot() throws IOException {
+    ArchivedGroup group = start(3);
+    long last = group.write(7);
+    Member old = group.leader();
+    old.archiver().close();
+    assertThat(reader.head().end().index()).isLessThan(last);
+    runtime.join(old.node().transferLeadership());
+    runtime.advance(Duration.ofMillis(200));
+
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isGreaterThanOrEqualTo(last);
+    assertThat(reader.snapshots()).hasSize(1);
+  }
+
+  @Test
+  void overlappingSegmentsOfTwoLeadersAreHarmless() throws IOException {
+    ArchivedGroup group = start(3);
+    store.isDown = true;
+    group.write(4);
+    Member old = group.leader();
+    group.network.isolate(old.node().status().self());
+    runtime.advance(SECOND.multipliedBy(4));
+    long last = group.write(4);
+    store.isDown = false;
+    runtime.advance(SECOND.multipliedBy(3));
+
+    assertThat(old.archiver().status().restorable().index()).isEqualTo(5);
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+    assertThat(reader.intervals()).hasSize(1);
+  }
+
+  @Test
+  void outageBeyondBufferAndLogContinuesWithSnapshot() throws IOException {
+    ArchivedGroup group = start(1);
+    store.isDown = true;
+    long lost = group.write(100) - 10;
+    runtime.join(group.leader().node().takeSnapshot());
+    group.write(2);
+    Archiver archiver = group.leader().archiver();
+    assertThat(archiver.status().error().orElseThrow()).contains("stopped by the test");
+    assertThat(archiver.status().lag()).isGreaterThan(SECOND.multipliedBy(20));
+    store.isDown = false;
+    long last = group.write(10);
+    group.flush();
+
+    assertThat(archiver.status().error()).isEmpty();
+    assertThat(reader.intervals()).hasSize(2);
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+    assertThatThrownBy(() -> group.restore(reader, LogPoint.ofIndex(lost)))
+        .hasMessageEndingWith(reader.intervals().get(0).last().toString());
+  }
+
+  @Test
+  void blockedSnapshotDelaysNeitherLogNorClose() throws IOException {
+    ArchivedGroup group = start(1);
+    Member leader = group.leader();
+    List<Integer> openCaptures = new ArrayList<>();
+    List<Long> written = new ArrayList<>();
+    store.beforePut =
+        name -> {
+          if (name.startsWith("parts/")) {
+            written.add(group.write(8));
+            runtime.advance(Duration.ofMillis(1100));
+            openCaptures.add(leader.machine().openCaptures);
+            leader.archiver().close();
+            openCaptures.add(leader.machine().openCaptures);
+          }
+        };
+    group.write(50);
+
+    assertThat(openCaptures).containsExactly(1, 0);
+    assertThat(written).containsExactly(group.restore(reader, LogPoint.LATEST).index());
+    assertThat(reader.snapshots()).hasSize(1);
+  }
+
+  @Test
+  void deletedArchiveIsWrittenAgain() throws IOException {
+    ArchivedGroup group = start(1);
+    store.objects.clear();
+    long last = group.write(50);
+    group.flush();
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+  }
+
+  @Test
+  void longLogCausesSnapshot() throws IOException {
+    Duration day = Duration.ofDays(1);
+    var config = new ArchiverConfig(SECOND.dividedBy(10), day, 1000, day, 2000);
+    new ArchivedGroup(runtime, 1, archive, FIRST, config).write(40);
+    assertThat(reader.snapshots()).hasSize(2);
+  }
+
+  @Test
+  void retentionKeepsRecentMomentsAndTheEndOfEachTimeline() throws IOException {
+    ArchiverConfig config = CONFIG.withRetention(SECOND.multipliedBy(20));
+    ArchivedGroup old = new ArchivedGroup(runtime, 1, archive, FIRST, config);
+    long end = old.write(60);
+    old.flush();
+    long before = runtime.currentTimeMillis();
+    old.leader().archiver().close();
+    runtime.advance(SECOND);
+    String orphan = "parts/t2/0000000000000002-1/0";
+    store.objects.put(orphan, Bytes.EMPTY);
+    var group = new ArchivedGroup(runtime, 1, archive, FIRST.branch("t2", 1), config);
+    group.write(80);
+    for (int i = 0; i < 20; i++) {
+      group.write(10);
+      group.restore(archive.readLatest(), LogPoint.ofTime(runtime.currentTimeMillis() - 20_000));
+    }
+
+    assertThat(store.objects).doesNotContainKey(orphan);
+    assertThat(archive.readLatest().snapshots()).hasSizeLessThanOrEqualTo(5);
+    assertThat(archive.readLatest().segments(0).get(0).firstIndex()).isGreaterThan(40);
+    assertThat(reader.snapshots()).hasSize(1);
+    assertThat(old.restore(archive.readAt(before), LogPoint.LATEST).index()).isEqualTo(end);
+  }
+
+  @Test
+  void concurrentTimelinesMustBeNamed() {
+    ArchivedGroup original = start(1);
+    new ArchivedGroup(runtime, 1, archive, FIRST.branch("drill", 1), CONFIG).write(1);
+    original.write(8);
+    assertThatThrownBy(archive::readLatest).hasMessageContaining("t1 and drill");
+    store.objects.remove("timelines/drill");
+    assertThatThrownBy(archive::readLatest)
+        .hasMessageContainingAll("timelines/drill is missing", "[drill, t1]");
+  }
+
+  @Test
+  void anotherHistoryKeyOrLogIsRefused() {
+    Archive encrypted = new Archive(store, Optional.of(Bytes.utf8("a".repeat(32))));
+    ArchivedGroup group = new ArchivedGroup(runtime, 1, encrypted, FIRST, CONFIG);
+    group.write(3);
+    group.flush();
+
+    assertRefused(encrypted, Timeline.first("other"), "another cluster's history");
+    assertRefused(encrypted, FIRST, "needs a new timeline");
+    assertRefused(archive, FIRST.branch("t2", 1), "specify the key");
+    assertRefused(
+        new Archive(store, Optional.of(Bytes.utf8("b".repeat(32)))), FIRST, "another key");
+  }
+
+  private void assertRefused(Archive target, Timeline timeline, String reason) {
+    Map<String, Bytes> before = Map.copyOf(store.objects);
+    ArchivedGroup group = new ArchivedGroup(runtime, 1, target, timeline, CONFIG);
+    group.write(12);
+    runtime.join(group.leader().node().takeSnapshot());
+    group.write(12);
+    assertThat(group.leader().archiver().status().error().orElseThrow()).contains(reason);
+    assertThat(store.objects).isEqualTo(before);
+  }
+
+  @Test
+  void directoryListsInOrderAndLeavesNoEmptyDirectories(@TempDir Path dir) throws IOException {
+    ObjectStore files = ObjectStore.directory(dir.resolve("archive"));
+    assertThat(files.list("x/", "")).isEmpty();
+    List<String> names = List.of("x/a-b/1", "x/a/1/1", "x/a/2", "x/a0");
+    for (String name : names) {
+      files.put(name, Bytes.utf8(name));
+    }
+    for (int i = 0; i < names.size(); i++) {
+      assertThat(files.list("x/", names.get(i))).isEqualTo(names.subList(i + 1, names.size()));
+    }
+    assertThat(files.list("x/a/", "")).containsExactly("x/a/1/1", "x/a/2");
+    for (String name : names) {
+      assertThat(files.get(name)).contains(Bytes.utf8(name));
+      files.delete(name);
+      assertThat(files.get(name)).isEmpty();
+    }
+    assertThat(dir.resolve("archive")).isEmptyDirectory();
+  }
+}
