@@ -65,6 +65,7 @@
     <!-- Libraries, each pinned once. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <clojure.version>1.12.4</clojure.version>
     <data.json.version>2.5.1</data.json.version>
@@ -294,6 +295,13 @@
         <groupId>io.opentelemetry</groupId>
         <artifactId>opentelemetry-bom</artifactId>
         <version>${opentelemetry.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>bom</artifactId>
+        <version>${awssdk.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

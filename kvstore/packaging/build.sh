@@ -95,7 +95,8 @@ archive() {
   tar --create --sort=name --owner=0 --group=0 --numeric-owner --directory="$work" "${2:-$name}" | gzip -n >"$1"
 }
 
-# java.naming and java.xml are needed by logback, jdk.jfr by /debug/jfr, and jdk.management by the metrics of the process.
+# java.naming and java.xml are needed by logback, java.xml also by the S3 client, jdk.jfr by /debug/jfr, and
+# jdk.management by the metrics of the process.
 add_runtime() {
   "$jdk/bin/jlink" --output "$home/runtime" --no-header-files --no-man-pages \
     --add-modules java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.unsupported

@@ -220,6 +220,8 @@
                 <buildArg>-Dbalsa.native.crc32c=true</buildArg>
                 <buildArg>-H:NativeLinkerOption=${project.build.directory}/crc32c.o</buildArg>
                 <buildArg>--enable-native-access=ALL-UNNAMED</buildArg>
+                <!-- For the S3 client. -->
+                <buildArg>--enable-url-protocols=http,https</buildArg>
                 <!-- Netty uses sun.misc.Unsafe without warnings, and allocates buffers without clearing them. -->
                 <buildArg>-J--sun-misc-unsafe-memory-access=allow</buildArg>
                 <buildArg>--add-opens=java.base/java.nio=ALL-UNNAMED</buildArg>

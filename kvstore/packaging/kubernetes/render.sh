@@ -10,7 +10,7 @@ render() {
   {
     echo '# Rendered from kvstore/packaging/helm/balsa by render.sh. Change it with patches in your own kustomization.'
     helm template balsa ../helm/balsa --kube-version 1.27 "$@" |
-      sed -e '/^# Source: /d' -e '/app.kubernetes.io\/managed-by: /d' -e '/helm.sh\/resource-policy: /d' -e '/^  annotations:$/d'
+      sed -e '/^# Source: /d' -e '/app.kubernetes.io\/managed-by: /d'
   } >"$directory/balsa.yaml"
 }
 

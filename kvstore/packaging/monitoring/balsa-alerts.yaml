@@ -103,6 +103,15 @@ groups:
           summary: "{{ $labels.job }}: the prefix {{ $labels.prefix }} has almost reached its quota"
           description: "{{ $value | humanizePercentage }} of the quota is in use. Writes that exceed it are rejected."
 
+      - alert: BalsaBackupLags
+        expr: max by (job) (balsa_backup_lag_seconds{job=~".*balsa.*"}) > 60 or max by (job) (balsa_backup_failing{job=~".*balsa.*"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: the backup fails or lags"
+          description: "Writes continue, but the latest ones can't be restored. The leader's log says why."
+
       - alert: BalsaHeapAlmostFull
         expr: jvm_memory_pool_collection_used_bytes{job=~".*balsa.*", pool="Tenured Gen"} / jvm_memory_pool_max_bytes > 0.85
         for: 15m

@@ -44,14 +44,20 @@ tls:
 # If authentication is enabled: a secret with the keys "username" and "password" of a user with the role root.
 rootSecret: ""
 
+# The continuous archive: see docs/store/backup.md. Without "url" or "existingClaim", the cluster has no backup.
 backup:
-  enabled: true
-  schedule: "17 3 * * *"
-  # The number of snapshots to keep.
-  keep: 7
-  storage:
-    size: 10Gi
-    className: ""
+  # For example s3://bucket/balsa?region=eu-west-1
+  url: ""
+  # Instead of a URL: a PersistentVolumeClaim with the access mode ReadWriteMany, which all members mount at /backup.
+  existingClaim: ""
+  retention: 168h
+  # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Not needed if the service account has a role.
+  credentialsSecret: ""
+  # A secret whose key "key" encrypts the archive. Keep a copy outside this cluster.
+  keySecret: ""
+
+# An existing service account for the members, for example one with a role that may use the bucket.
+serviceAccountName: ""
 
 # "required" never runs two members on the same node; "preferred" allows it if there are too few nodes.
 antiAffinity: required

@@ -14,20 +14,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: balsa
       app.kubernetes.io/instance: balsa
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: balsa-backup
-  labels:
-    app.kubernetes.io/name: balsa
-    app.kubernetes.io/instance: balsa
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
-spec:
-  accessModes: [ReadWriteOnce]
-  resources:
-    requests:
-      storage: 10Gi
+
 ---
 # For clients: only members that are ready.
 apiVersion: v1
@@ -72,6 +59,7 @@ spec:
     - name: metrics
       port: 2381
       targetPort: metrics
+
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -225,67 +213,3 @@ spec:
         resources:
           requests:
             storage: 10Gi
----
-apiVersion: batch/v1
-kind: CronJob
-metadata:
-  name: balsa-backup
-  labels:
-    app.kubernetes.io/name: balsa
-    app.kubernetes.io/instance: balsa
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
-spec:
-  schedule: "17 3 * * *"
-  concurrencyPolicy: Forbid
-  jobTemplate:
-    spec:
-      backoffLimit: 3
-      template:
-        spec:
-          restartPolicy: Never
-          automountServiceAccountToken: false
-          enableServiceLinks: false
-          securityContext:
-            runAsNonRoot: true
-            runAsUser: 65532
-            runAsGroup: 65532
-            fsGroup: 65532
-            fsGroupChangePolicy: OnRootMismatch
-            seccompProfile:
-              type: RuntimeDefault
-          containers:
-            - name: backup
-              image: localhost/balsa:0.1.0-SNAPSHOT
-              imagePullPolicy: IfNotPresent
-              env:
-                - name: POD_NAMESPACE
-                  valueFrom:
-                    fieldRef:
-                      fieldPath: metadata.namespace
-              securityContext:
-                allowPrivilegeEscalation: false
-                readOnlyRootFilesystem: true
-                capabilities:
-                  drop: [ALL]
-              resources:
-                requests:
-                  memory: 256Mi
-                limits:
-                  memory: 512Mi
-              # Old snapshots are deleted only after a new one is complete and verified.
-              command:
-                - sh
-                - -ec
-                - |
-                  balsactl snapshot save "/backup/balsa-$(date -u +%Y%m%dT%H%M%SZ).db" "$@"
-                  ls /backup/balsa-*.db | sort -r | tail -n +8 | xargs -r rm --
-                - backup
-              args:
-                - --endpoints=http://balsa.$(POD_NAMESPACE).svc:2379
-              volumeMounts:
-                - name: backup
-                  mountPath: /backup
-          volumes:
-            - name: backup
-              persistentVolumeClaim:
-                claimName: balsa-backup

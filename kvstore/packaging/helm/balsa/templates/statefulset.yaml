@@ -1,6 +1,9 @@
 {{- if lt (int .Values.replicas) 1 }}
 {{- fail "replicas must be at least 1" }}
 {{- end }}
+{{- if and .Values.backup.url .Values.backup.existingClaim }}
+{{- fail "set either backup.url or backup.existingClaim" }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -30,6 +33,9 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
@@ -131,10 +137,25 @@ spec:
               value: {{ include "balsa.name" . }}-peer
             {{- end }}
             {{- end }}
+            {{- if or .Values.backup.url .Values.backup.existingClaim }}
+            - name: ETCD_BALSA_BACKUP_URL
+              value: {{ .Values.backup.url | default "file:///backup/archive" | quote }}
+            - name: ETCD_BALSA_BACKUP_RETENTION
+              value: {{ .Values.backup.retention | quote }}
+            {{- end }}
+            {{- if .Values.backup.keySecret }}
+            - name: ETCD_BALSA_BACKUP_KEY_FILE
+              value: /etc/balsa/backup/key
+            {{- end }}
             {{- range $name, $value := .Values.settings }}
             - name: {{ $name }}
               value: {{ $value | quote }}
             {{- end }}
+          {{- with .Values.backup.credentialsSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ . }}
+          {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
@@ -144,6 +165,14 @@ spec:
               mountPath: /var/lib/balsa
             - name: run
               mountPath: /run/balsa
+            {{- if .Values.backup.existingClaim }}
+            - name: backup
+              mountPath: /backup
+            {{- end }}
+            {{- if .Values.backup.keySecret }}
+            - name: backup-key
+              mountPath: /etc/balsa/backup
+            {{- end }}
             {{- if .Values.tls.enabled }}
             - name: server-tls
               mountPath: /etc/balsa/server
@@ -186,6 +215,17 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 1Mi
+        {{- with .Values.backup.existingClaim }}
+        - name: backup
+          persistentVolumeClaim:
+            claimName: {{ . }}
+        {{- end }}
+        {{- with .Values.backup.keySecret }}
+        - name: backup-key
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - name: server-tls
           secret:

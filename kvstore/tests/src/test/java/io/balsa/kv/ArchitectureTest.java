@@ -56,6 +56,7 @@ final class ArchitectureTest {
           "maintenance",
           "lease",
           "lock",
+          "backup",
           "admin",
           "engine",
           "metrics",

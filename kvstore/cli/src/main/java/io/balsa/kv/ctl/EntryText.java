@@ -72,6 +72,7 @@ record EntryText(String type, String details) {
                   + leases(command.getLeaseCheckpoint().getLeasesList()))
               .strip();
       case MEMBER_REMOVED -> Long.toHexString(command.getMemberRemoved().getId());
+      case TIMELINE_START -> command.getTimelineStart().getId();
       case USER_ADD -> command.getUserAdd().getName();
       case USER_DELETE -> command.getUserDelete().getName();
       case USER_CHANGE_PASSWORD -> command.getUserChangePassword().getName();

@@ -1,6 +1,8 @@
 package io.balsa.kv.daemon;
 
 import io.balsa.kv.daemon.discovery.DiscoveryFlags;
+import io.balsa.kv.daemon.s3.S3Location;
+import io.balsa.kv.daemon.s3.S3ObjectStore;
 import io.balsa.kv.daemon.tracing.CallTracing;
 import io.balsa.kv.daemon.tracing.TracingSettings;
 import io.balsa.kv.server.config.CallTracer;
@@ -8,12 +10,14 @@ import io.balsa.kv.server.config.ClusterDiscovery;
 import io.balsa.kv.server.config.Flag;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.config.ProgramFeatures;
+import io.balsa.raft.archive.ObjectStore;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Provides the configuration file, discovery and tracing to the member. Stateless. */
+/** Provides the configuration file, discovery, tracing and S3 to the member. Stateless. */
 public final class DaemonFeatures implements ProgramFeatures {
   @Override
   public Map<Flag, Flags.Setting> readConfigFile(Path file, Consumer<String> warnings) {
@@ -23,6 +27,11 @@ public final class DaemonFeatures implements ProgramFeatures {
   @Override
   public ClusterDiscovery discovery(Flags flags) {
     return DiscoveryFlags.parse(flags);
+  }
+
+  @Override
+  public ObjectStore s3(URI url) {
+    return new S3ObjectStore(S3Location.parse(url));
   }
 
   @Override

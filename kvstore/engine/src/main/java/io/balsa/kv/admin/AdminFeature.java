@@ -1,5 +1,6 @@
 package io.balsa.kv.admin;
 
+import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.proto.admin.MemberDetails;
@@ -22,6 +23,7 @@ public final class AdminFeature implements Feature {
       PeerCalls peers,
       WatchFeature watches,
       LeaseFeature leases,
+      BackupFeature backup,
       long quotaBytes) {
     this.peers = peers;
     ElectionHistory elections = new ElectionHistory(context.runtime()::currentTimeMillis);
@@ -31,7 +33,8 @@ public final class AdminFeature implements Feature {
             context,
             timers,
             elections,
-            new MemberReport.Counts(watches.hub()::watcherCount, leases::count, quotaBytes));
+            new MemberReport.Counts(
+                watches.hub()::watcherCount, leases::count, backup::status, quotaBytes));
     this.service =
         new AdminService(context, peers, new StatusCollector(context, peers, report::details));
   }

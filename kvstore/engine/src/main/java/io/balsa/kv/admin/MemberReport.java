@@ -1,6 +1,7 @@
 package io.balsa.kv.admin;
 
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.rpc.ServerVersion;
@@ -8,6 +9,7 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
 import java.time.Duration;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /** Measures this member, and reports its details. Thread-safe. */
 final class MemberReport {
@@ -24,7 +26,8 @@ final class MemberReport {
    * @param leases returns the number of leases on the leader, and 0 on other members
    * @param quotaBytes the maximum size of the store; negative if there is none
    */
-  record Counts(IntSupplier watches, IntSupplier leases, long quotaBytes) {}
+  record Counts(
+      IntSupplier watches, IntSupplier leases, Supplier<BackupStatus> backup, long quotaBytes) {}
 
   MemberReport(MemberContext member, CallTimers timers, ElectionHistory elections, Counts counts) {
     this.member = member;
@@ -56,6 +59,7 @@ final class MemberReport {
             .setDbSizeQuota(counts.quotaBytes())
             .setWatches(counts.watches().getAsInt())
             .setLeases(counts.leases().getAsInt())
+            .setBackup(counts.backup().get())
             .setReads(timers.reads().activity())
             .setWrites(timers.writes().activity())
             .setLogFlushes(timers.logFlushes().activity())

@@ -5,6 +5,7 @@ import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.auth.AuthFeature;
+import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.Handlers;
@@ -100,7 +101,9 @@ public final class Engine {
     LeaseFeature leases = new LeaseFeature(context, peers, config.leases());
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
-    this.admin = new AdminFeature(context, timers, peers, watches, leases, quota.quotaBytes());
+    BackupFeature backup = new BackupFeature(context, config.backup());
+    this.admin =
+        new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
     RequestValidator validator = new RequestValidator(config.txnOpsMax());
     List<Feature> own =
         List.of(
@@ -112,6 +115,7 @@ public final class Engine {
                 context, quota, peers, parts.comparisonPause(), parts.roundTrips()),
             new KvService(context, validator),
             new LockFeature(context, validator, leases, watches),
+            backup,
             admin);
     this.features = Stream.concat(own.stream(), parts.portFeatures().stream()).toList();
     features.forEach(feature -> resources.add(feature.name(), feature::close));

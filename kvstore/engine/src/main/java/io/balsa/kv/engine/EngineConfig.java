@@ -1,6 +1,7 @@
 package io.balsa.kv.engine;
 
 import io.balsa.kv.auth.AuthConfig;
+import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
@@ -32,6 +33,8 @@ public interface EngineConfig {
   LeaseConfig leases();
 
   AutoCompactionConfig autoCompaction();
+
+  BackupConfig backup();
 
   ClusterService.Rules memberRules();
 

@@ -9,8 +9,9 @@ import java.util.stream.Collectors;
  *
  * @param heapBytes the heap that the member may use; the caches outside the heap grow with it
  * @param commandBytes the size of the largest command
+ * @param hasArchive whether the member uploads a continuous archive
  */
-public record MemoryPlan(long heapBytes, int commandBytes) {
+public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
   private static final long MIB = 1 << 20;
 
   /** The live objects of an idle member. */
@@ -51,7 +52,7 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
 
   /** @throws UsageException if the heap is too small for the largest command */
   public MemoryPlan {
-    long missing = SHARED_BYTES_MIN - sharedBytes(heapBytes, commandBytes);
+    long missing = SHARED_BYTES_MIN - sharedBytes(heapBytes, commandBytes, hasArchive);
     if (missing > 0) {
       throw new UsageException(
           ("a heap of %s is at least %s too small for requests of %s: increase the heap (BALSA_HEAP,"
@@ -60,9 +61,33 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
     }
   }
 
-  private static long sharedBytes(long heapBytes, int commandBytes) {
+  /** The plan of a member without an archive. */
+  public MemoryPlan(long heapBytes, int commandBytes) {
+    this(heapBytes, commandBytes, false);
+  }
+
+  private static long sharedBytes(long heapBytes, int commandBytes, boolean hasArchive) {
     long commands = Arrays.stream(Part.values()).mapToLong(part -> part.commands).sum();
-    return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - commands * commandBytes;
+    long archive = hasArchive ? archiveBytes(heapBytes, commandBytes) : 0;
+    return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - archive - commands * commandBytes;
+  }
+
+  /** The buffer, as much for objects that are being encoded, and one command that exceeds them. */
+  private static long archiveBytes(long heapBytes, int commandBytes) {
+    return 2L * archiveBufferBytes(heapBytes) + commandBytes;
+  }
+
+  private long archiveBytes() {
+    return hasArchive ? archiveBytes(heapBytes, commandBytes) : 0;
+  }
+
+  private static int archiveBufferBytes(long heapBytes) {
+    return (int) Math.min(16 * MIB, heapBytes / 32);
+  }
+
+  /** The heap for entries that wait for the archive. */
+  public int archiveBufferBytes() {
+    return archiveBufferBytes(heapBytes);
   }
 
   private static long snapshotBytes(long heapBytes) {
@@ -71,7 +96,7 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
 
   public long bytes(Part part) {
     return (long) part.commands * commandBytes
-        + sharedBytes(heapBytes, commandBytes) / 100 * part.percent;
+        + sharedBytes(heapBytes, commandBytes, hasArchive) / 100 * part.percent;
   }
 
   /** The heap for the chunks of the snapshots that are being sent or received. */
@@ -81,7 +106,10 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
 
   /** The heap in use if all parts are full at the same time. */
   public long heapBytesPlanned() {
-    return IDLE_BYTES + snapshotBytes() + Arrays.stream(Part.values()).mapToLong(this::bytes).sum();
+    return IDLE_BYTES
+        + snapshotBytes()
+        + archiveBytes()
+        + Arrays.stream(Part.values()).mapToLong(this::bytes).sum();
   }
 
   /** RocksDB needs twice this size during a flush. Larger memtables would prolong the replay after a crash. */
@@ -113,12 +141,13 @@ public record MemoryPlan(long heapBytes, int commandBytes) {
         Arrays.stream(Part.values())
             .map(part -> part.name().toLowerCase(Locale.ROOT) + " " + mib(bytes(part)))
             .collect(Collectors.joining(", "));
-    return ("heap %s (idle member %s, snapshots %s, %s); outside the heap %s (memtables %s,"
+    return ("heap %s (idle member %s, snapshots %s, archive %s, %s); outside the heap %s (memtables %s,"
             + " block_cache %s, value_cache %s, network %s)")
         .formatted(
             mib(heapBytes),
             mib(IDLE_BYTES),
             mib(snapshotBytes()),
+            mib(archiveBytes()),
             parts,
             mib(offHeapBytes()),
             mib(2 * memtableBytes()),

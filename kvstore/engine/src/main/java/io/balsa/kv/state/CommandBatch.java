@@ -30,6 +30,7 @@ import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
 import io.balsa.kv.proto.command.TicketClaim;
+import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.auth.AuthCommands;
@@ -50,6 +51,7 @@ import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.kv.state.txn.TxnEvaluator;
@@ -251,6 +253,7 @@ final class CommandBatch {
       case LEASE_EXPIRE -> expire(command.getLeaseExpire());
       case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint());
       case MEMBER_REMOVED -> clearAlarmsOf(command.getMemberRemoved().getId());
+      case TIMELINE_START -> startTimeline(command.getTimelineStart());
       case ALARM -> applyAlarm(command.getAlarm());
       case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
       case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
@@ -486,6 +489,13 @@ final class CommandBatch {
         rows.commit(new CRC32C());
         crc.update(seen.toByteArray());
       }
+    }
+    return emptyResponse();
+  }
+
+  private Message startTimeline(TimelineStart start) {
+    if (!alarms.isStandby()) {
+      TimelineTable.start(rows, start, entry.index());
     }
     return emptyResponse();
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
 import io.balsa.kv.state.history.Compactor;
@@ -20,6 +21,7 @@ import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -207,6 +209,16 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     } catch (InvalidProtocolBufferException e) {
       throw new DataCorruptionException("the downgrade row is damaged", e);
     }
+  }
+
+  /** The latest timeline of this state; see {@link TimelineTable}. */
+  public TimelineRow timeline() {
+    return publisher.read(now -> TimelineTable.load(now.snapshot()));
+  }
+
+  /** The log position, revisions and hash of the newest state. */
+  public AppliedStateRow applied() {
+    return publisher.state();
   }
 
   public AuthState auth() {

@@ -6,6 +6,7 @@ import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
+import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.OrderedStore;
@@ -116,6 +117,7 @@ public final class StateFiles {
             new AppliedStateRow(newCluster.applied(), revision, compacted, old.hash()).encode());
 
         deleteAll(rows, Tables.allAlarms(), writes);
+        TimelineTable.end(rows, old.applied().index(), writes);
 
         if (newCluster.standby()) {
           writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);

@@ -6,16 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.kv.model.MemoryPlan.Part;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class MemoryPlanTest {
   private static final int MIB = 1 << 20;
   private static final int COMMAND_BYTES = MemoryPlan.DEFAULT.commandBytes();
 
-  @Test
-  void partsFitIntoEveryHeap() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partsFitIntoEveryHeap(boolean hasArchive) {
     // With -Xmx32m, the JVM reports a heap of 30.9 MiB.
     for (long heap = 30 * MIB; heap <= 8192L * MIB; heap += MIB) {
-      MemoryPlan plan = new MemoryPlan(heap, COMMAND_BYTES);
+      MemoryPlan plan = new MemoryPlan(heap, COMMAND_BYTES, hasArchive);
       assertThat(plan.heapBytesPlanned()).isLessThan(heap);
       assertThat(plan.offHeapBytes()).isLessThan(heap);
       assertThat(Part.values()).allMatch(part -> plan.bytes(part) > 0);

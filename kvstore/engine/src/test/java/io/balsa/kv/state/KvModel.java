@@ -72,7 +72,7 @@ final class KvModel {
         case ALARM, AUTO_ALARM, SPACE_REPORT, DOWNGRADE ->
             throw new AssertionError("see AlarmRulesTest");
         case FOLLOWED_CHANGES -> throw new AssertionError("see StandbyRulesTest");
-        case MEMBER_REMOVED -> CommandDone.newBuilder().setHeader(header()).build();
+        case MEMBER_REMOVED, TIMELINE_START -> CommandDone.newBuilder().setHeader(header()).build();
         case AUTH_ENABLE,
             AUTH_DISABLE,
             USER_ADD,

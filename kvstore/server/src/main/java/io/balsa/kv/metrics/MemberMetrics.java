@@ -4,6 +4,7 @@ import io.balsa.kv.engine.Engine;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.admin.Activity;
+import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
@@ -30,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /** The Prometheus metrics of a member. As in etcd, the names of some gauges end in {@code _total}. Thread-safe. */
@@ -99,6 +101,21 @@ public final class MemberMetrics {
         .register(registry);
   }
 
+  private void addBackup(Supplier<BackupStatus> backup) {
+    gauge(
+        "balsa_backup_lag_seconds",
+        "Time that writes have been waiting for the archive; 0 except on the leader.",
+        () -> backup.get().getLagMs() / 1e3);
+    gauge(
+        "balsa_backup_failing",
+        "Whether this member is the leader and fails to archive.",
+        () -> backup.get().getError().isEmpty() ? 0 : 1);
+    gauge(
+        "balsa_backup_archived_index",
+        "Last entry that can be restored from the archive; 0 except on the leader.",
+        () -> backup.get().getArchivedIndex());
+  }
+
   private static void reportDurations(
       GaugeWithCallback.Callback gauge, String operation, Activity activity) {
     gauge.call(activity.getMedianMs() / 1e3, operation, "0.5");
@@ -120,6 +137,7 @@ public final class MemberMetrics {
   private void addGauges() {
     addIdentity(member.self());
     addDetails();
+    addBackup(() -> engine.details().getBackup());
     addRaft(member.router(), member::isLearner);
     gauge(
         "balsa_server_ready",

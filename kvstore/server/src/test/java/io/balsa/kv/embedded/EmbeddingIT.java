@@ -56,7 +56,7 @@ final class EmbeddingIT {
   void librariesOfTheProgramsAreAbsent() throws Exception {
     assertThat(jars())
         .map(jar -> jar.getFileName().toString())
-        .noneMatch(name -> name.matches("(logback|picocli|opentelemetry|snakeyaml|junit).*"));
+        .noneMatch(name -> name.matches("(logback|picocli|opentelemetry|snakeyaml|aws|junit).*"));
   }
 
   @Test

@@ -59,6 +59,7 @@ public final class CommandAuthorizer {
           LEASE_CHECKPOINT,
           MEMBER_REMOVED,
           SPACE_REPORT,
+          TIMELINE_START,
           AUTO_ALARM,
           AUTO_COMPACTION,
           TOKEN_ISSUE,

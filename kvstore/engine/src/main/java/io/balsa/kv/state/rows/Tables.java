@@ -21,6 +21,7 @@ public final class Tables {
    *   'R' | role name                              ->  Role                                           (AuthTable)
    *   'M' | 'a'                                    ->  AuthSettings                                   (AuthTable)
    *   'M' | 'c'                                    ->  the lease clock (8)                            (LeaseTable)
+   *   'M' | 't'                                    ->  TimelineRow                                    (TimelineTable)
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  empty: this is a standby cluster, which follows another one
@@ -49,6 +50,7 @@ public final class Tables {
   public static final byte[] AUTH = {'M', 'a'};
   public static final byte[] HISTORY_REMOVED = {'M', 'h'};
   public static final byte[] LEASE_CLOCK = {'M', 'c'};
+  public static final byte[] TIMELINE = {'M', 't'};
   public static final byte[] DOWNGRADE = {'M', 'd'};
   public static final byte[] STANDBY = {'M', 'f'};
   public static final byte[] EMPTY_VALUE = new byte[0];

@@ -1,6 +1,8 @@
 package io.balsa.kv.server.config;
 
 import io.balsa.kv.model.UsageException;
+import io.balsa.raft.archive.ObjectStore;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.ServiceLoader;
@@ -18,6 +20,9 @@ public interface ProgramFeatures {
 
   /** Returns a function that starts the tracer. */
   Supplier<CallTracer> tracing(Flags flags);
+
+  /** Returns the objects below an {@code s3://} URL, without connecting yet. */
+  ObjectStore s3(URI url);
 
   /** Returns the features, or refuses the flag that needs them if they aren't on the class path. */
   static ProgramFeatures neededBy(String flag) {

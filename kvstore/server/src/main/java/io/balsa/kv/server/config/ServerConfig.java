@@ -2,6 +2,7 @@ package io.balsa.kv.server.config;
 
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.auth.JwtConfig;
+import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.engine.EngineConfig;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
@@ -81,6 +82,7 @@ public record ServerConfig(
     ConsistencySettings consistency,
     SlowLimits slowLimits,
     QuotaSettings quotas,
+    BackupConfig backup,
     Optional<Supplier<CallTracer>> tracing,
     Tuning tuning)
     implements EngineConfig {
@@ -144,7 +146,11 @@ public record ServerConfig(
     requireCertificate("peer-", urls.listenPeer(), peerTls);
     int requestBytesMax = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
-    MemoryPlan memory = new MemoryPlan(heapBytes(flags), requestBytesMax + COMMAND_ENVELOPE_BYTES);
+    MemoryPlan memory =
+        new MemoryPlan(
+            heapBytes(flags),
+            requestBytesMax + COMMAND_ENVELOPE_BYTES,
+            BackupFlags.hasArchive(flags));
     return new ServerConfig(
         name,
         dataDir,
@@ -180,6 +186,7 @@ public record ServerConfig(
             flags.duration("warning-unary-request-duration"),
             flags.duration("warning-apply-duration")),
         QuotaFlags.parse(flags),
+        BackupFlags.parse(flags, memory, tuning),
         tracing(flags),
         tuning);
   }

@@ -5,6 +5,8 @@ import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.watch.WatchConfig;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.RaftConfig;
 
 /**
@@ -32,6 +34,14 @@ public interface Tuning {
 
   default AuthConfig auth(AuthConfig config) {
     return config;
+  }
+
+  default ArchiverConfig archiver(ArchiverConfig config) {
+    return config;
+  }
+
+  default ObjectStore objectStore(ObjectStore store) {
+    return store;
   }
 
   default ClientMemory clients(ClientMemory memory) {

@@ -1,7 +1,8 @@
 // Judges the status of the cluster: what is wrong, what it means, and what to do.
-import { number, plural, size } from './format.js';
+import { duration, number, plural, size } from './format.js';
 
 const NEAR_QUOTA = 0.8;
+const BACKUP_LAG_MS_MAX = 60_000;
 
 /** Entries that a healthy member may lack for a moment. */
 const LAG_MIN = 20;
@@ -52,7 +53,18 @@ export function assess(status) {
       advice: 'It is catching up, or its disk or network is slower than the writes.',
     });
   }
-  return findings.concat(nearQuota(status));
+  return findings.concat(nearQuota(status), backupProblems(status));
+}
+
+function backupProblems(status) {
+  return status.members
+    .flatMap(({ details }) => details?.backup ?? [])
+    .filter(({ error, lag_ms }) => error || number(lag_ms) > BACKUP_LAG_MS_MAX)
+    .map(({ error, lag_ms }) => ({
+      level: 'warn',
+      title: error ? 'The backup fails' : `The backup is ${duration(number(lag_ms) / 1000)} behind`,
+      advice: `Writes continue, but the latest ones can’t be restored: ${error || 'the uploads are slow.'}`,
+    }));
 }
 
 function withoutLeader(voters, silentVoters) {

@@ -108,11 +108,13 @@ function activity(title, calls, all) {
 
 function store(status, details) {
   const compacted = number(self()?.details?.compact_revision);
+  const archived = number(leader()?.details?.backup?.archived_unix_ms);
   const facts = [
     ['Revision', count(status.header.revision)],
     ['History since', compacted > 0 ? `revision ${count(compacted)}` : 'the first write'],
     ['Leases', leader()?.details ? count(leader().details.leases) : 'unknown'],
     ['Open watches', count(details.reduce((total, { watches }) => total + number(watches), 0))],
+    ['Backup until', archived > 0 ? moment(archived) : '–'],
     ['Alarms', count(status.alarms?.length)],
   ];
   return html`<section class="panel">

@@ -1,0 +1,89 @@
+package io.balsa.kv.daemon.s3;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+
+/** Configures the SDK's client, which finds its credentials by AWS's default chain. Stateless. */
+final class S3Clients {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+  /** Includes the retries. It also ends a stalled upload, because sockets have no timeout for writes. */
+  private static final Duration CALL_TIMEOUT = Duration.ofMinutes(2);
+
+  private S3Clients() {}
+
+  static S3Client create(S3Location location) {
+    UrlConnectionHttpClient.Builder http =
+        UrlConnectionHttpClient.builder()
+            .connectionTimeout(CONNECT_TIMEOUT)
+            .socketTimeout(READ_TIMEOUT);
+    variable("AWS_CA_BUNDLE")
+        .ifPresent(file -> http.tlsTrustManagersProvider(() -> trusting(Path.of(file))));
+    // Objects have their own checksums, and not all servers support those of the SDK.
+    S3ClientBuilder client =
+        S3Client.builder()
+            .httpClientBuilder(http)
+            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+            .serviceConfiguration(
+                s3 -> s3.chunkedEncodingEnabled(false).expectContinueEnabled(false))
+            .overrideConfiguration(calls -> calls.apiCallTimeout(CALL_TIMEOUT));
+    location
+        .endpoint()
+        .or(() -> variable("AWS_ENDPOINT_URL_S3").map(URI::create))
+        .or(() -> variable("AWS_ENDPOINT_URL").map(URI::create))
+        .ifPresent(
+            url -> client.endpointOverride(url).forcePathStyle(true).region(regionOutsideAws()));
+    location.region().map(Region::of).ifPresent(client::region);
+    return client.build();
+  }
+
+  private static Region regionOutsideAws() {
+    return new AwsRegionProviderChain(
+            new SystemSettingsRegionProvider(),
+            new AwsProfileRegionProvider(),
+            () -> Region.US_EAST_1)
+        .getRegion();
+  }
+
+  private static Optional<String> variable(String name) {
+    return Optional.ofNullable(System.getenv(name)).filter(value -> !value.isEmpty());
+  }
+
+  private static TrustManager[] trusting(Path bundle) {
+    try (InputStream in = Files.newInputStream(bundle)) {
+      KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
+      authorities.load(null, null);
+      for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
+        authorities.setCertificateEntry("ca" + authorities.size(), one);
+      }
+      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(authorities);
+      return factory.getTrustManagers();
+    } catch (IOException | GeneralSecurityException e) {
+      throw SdkClientException.create("can't read the certificates in AWS_CA_BUNDLE: " + e, e);
+    }
+  }
+}

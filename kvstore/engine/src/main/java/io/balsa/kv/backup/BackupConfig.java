@@ -1,0 +1,16 @@
+package io.balsa.kv.backup;
+
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
+import java.util.Optional;
+
+/**
+ * The settings of the continuous archive.
+ *
+ * @param url the location, {@link #OFF}, or empty if the flag is missing
+ * @param archive present if the URL is a location
+ */
+public record BackupConfig(String url, Optional<Archive> archive, ArchiverConfig archiver) {
+  /** States that a cluster has stopped archiving on purpose. */
+  public static final String OFF = "off";
+}

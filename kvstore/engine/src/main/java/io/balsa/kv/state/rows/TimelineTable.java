@@ -1,0 +1,70 @@
+package io.balsa.kv.state.rows;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.balsa.kv.proto.command.TimelineRow;
+import io.balsa.kv.proto.command.TimelineStart;
+import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.DataCorruptionException;
+import java.util.Optional;
+
+/**
+ * The row that names the state's timeline in the archive. A timeline is one Raft log, so a state leaves it when it is
+ * restored, and when {@code --force-new-cluster} changes the cluster id. Stateless.
+ */
+public final class TimelineTable {
+  private TimelineTable() {}
+
+  /** Returns the default instance if the state was never archived. */
+  public static TimelineRow load(OrderedReader rows) {
+    byte[] row = rows.get(Tables.TIMELINE);
+    try {
+      return row == null ? TimelineRow.getDefaultInstance() : TimelineRow.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new DataCorruptionException("the timeline row is damaged", e);
+    }
+  }
+
+  /** Returns whether the log of a cluster continues the timeline. */
+  public static boolean isCurrent(TimelineRow row, long clusterId) {
+    return !row.getId().isEmpty() && row.getEndIndex() == 0 && row.getClusterId() == clusterId;
+  }
+
+  /** Applies the command at a log index. The first of several commands wins. */
+  public static void start(BatchOverlay rows, TimelineStart start, long index) {
+    TimelineRow old = load(rows);
+    if (isCurrent(old, start.getClusterId())) {
+      return;
+    }
+    TimelineRow.Builder next =
+        TimelineRow.newBuilder().setId(start.getId()).setClusterId(start.getClusterId());
+    if (old.getId().isEmpty()) {
+      next.setHistory(start.getId());
+    } else {
+      // A forced cluster keeps its log, and only an upper bound of its branch point is known.
+      next.setHistory(old.getHistory())
+          .setParent(old.getId())
+          .setBranchIndex(old.getEndIndex() == 0 ? index - 1 : old.getEndIndex());
+    }
+    rows.put(Tables.TIMELINE, next.build().toByteArray());
+  }
+
+  /** Makes a restored state leave its timeline after an entry, unless it has already left it. */
+  public static void end(OrderedReader rows, long index, StoreWrites writes) {
+    TimelineRow old = load(rows);
+    if (old.getEndIndex() == 0) {
+      endedAt(old, index).ifPresent(row -> writes.put(Tables.TIMELINE, row));
+    }
+  }
+
+  /** Records that a standby has followed its source's timeline through an entry. */
+  public static void branchAt(BatchOverlay rows, long index) {
+    endedAt(load(rows), index).ifPresent(row -> rows.put(Tables.TIMELINE, row));
+  }
+
+  private static Optional<byte[]> endedAt(TimelineRow row, long index) {
+    return row.getId().isEmpty() || index == 0
+        ? Optional.empty()
+        : Optional.of(row.toBuilder().setEndIndex(index).build().toByteArray());
+  }
+}

@@ -1,0 +1,122 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.embedded.EmbeddedStore;
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.proto.admin.BackupStatus;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.server.config.ArchiveLocation;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.Trees;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.Timeline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Members with {@code --balsa-backup-url}. */
+@Timeout(120)
+final class ArchivingTest {
+  @TempDir private Path dir;
+
+  @Test
+  void embeddedStoreArchivesItsLastWriteWithTheKey() throws IOException {
+    Path key = Files.writeString(dir.resolve("key"), "5a".repeat(32) + "\n");
+    long revision;
+    try (EmbeddedStore store =
+        EmbeddedStore.builder().flags(flag(), "--balsa-backup-key-file=" + key).start()) {
+      revision = store.client().put("key", "value").join();
+    }
+    try (KvStateMachine state =
+        KvStateMachine.open(dir.resolve("state"), KvStateConfig.of(MemoryPlan.DEFAULT, -1))) {
+      var unused =
+          ArchiveLocation.open(url(), Optional.of(key))
+              .readLatest()
+              .restore(state, LogPoint.LATEST);
+      assertThat(Checkpoint.of(state).revision()).isEqualTo(revision);
+    }
+  }
+
+  @Test
+  void onlyRestoresAndForcedClustersBeginTimelines() throws IOException {
+    try (Cluster cluster = TestClusters.start(dir.resolve("cluster"), 1, flag())) {
+      ClusterMember member = cluster.member(0);
+      Timeline first = awaitTimeline(cluster);
+      long saved = member.server().node().status().appliedIndex();
+      String snapshot = dir.resolve("snapshot").toString();
+      Ctl.expectSuccess("--endpoints=" + member.endpoint(), "snapshot", "save", snapshot);
+      member.stop();
+      member.start();
+      assertThat(awaitTimeline(cluster)).isEqualTo(first);
+
+      member.stop();
+      member.start("--force-new-cluster");
+      assertThat(awaitTimeline(cluster).parent()).contains(first.id());
+
+      member.stop();
+      Trees.delete(member.dataDir());
+      Ctl.expectSuccess(
+          "snapshot",
+          "restore",
+          snapshot,
+          "--name=m0",
+          "--initial-cluster=" + cluster.initialCluster(),
+          "--initial-advertise-peer-urls=" + member.peerUrl(),
+          "--data-dir=" + member.dataDir());
+      member.start();
+      Timeline restored = awaitTimeline(cluster);
+      assertThat(restored).isEqualTo(first.branch(restored.id(), saved));
+    }
+  }
+
+  @Test
+  void leaderWithoutTheFlagReportsItUnlessArchivingIsOff() throws IOException {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("cluster"), 1)) {
+      ClusterMember member = cluster.member(0);
+      member.start(flag());
+      assertThat(awaitTimeline(cluster).parent()).isEmpty();
+      member.stop();
+      member.start();
+      assertThat(status(cluster).getError()).contains("has no --balsa-backup-url");
+      member.stop();
+      member.start("--balsa-backup-url=off");
+      assertThat(status(cluster).getError()).isEmpty();
+    }
+  }
+
+  private Timeline awaitTimeline(Cluster cluster) throws IOException {
+    cluster.await(() -> status(cluster).getArchivedIndex() > 0);
+    Archive archive = ArchiveLocation.open(url(), Optional.empty());
+    return archive.read(status(cluster).getTimeline()).head().timeline();
+  }
+
+  private static BackupStatus status(Cluster cluster) {
+    return cluster
+        .awaitLeader()
+        .client()
+        .admin()
+        .clusterStatus(ClusterStatusRequest.getDefaultInstance())
+        .getMembers(0)
+        .getDetails()
+        .getBackup();
+  }
+
+  private String url() {
+    return dir.resolve("archive").toUri().toString();
+  }
+
+  private String flag() {
+    return "--balsa-backup-url=" + url();
+  }
+}
