@@ -18,6 +18,8 @@ import io.balsa.kv.proto.admin.KeyHistoryRequest;
 import io.balsa.kv.proto.admin.KeyHistoryResponse;
 import io.balsa.kv.proto.admin.ListKeysRequest;
 import io.balsa.kv.proto.admin.ListKeysResponse;
+import io.balsa.kv.proto.admin.RevisionAtRequest;
+import io.balsa.kv.proto.admin.RevisionAtResponse;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
@@ -50,6 +52,7 @@ final class AdminService {
     handlers.unary(Rpc.ADMIN_MOVE_LEADER, this::moveLeader);
     handlers.unary(Rpc.LIST_KEYS, this::listKeys);
     handlers.unary(Rpc.KEY_HISTORY, this::keyHistory);
+    handlers.unary(Rpc.REVISION_AT, this::revisionAt);
   }
 
   private CompletableFuture<ClusterStatusResponse> clusterStatus(
@@ -106,6 +109,16 @@ final class AdminService {
               .setCompactRevision(view.compactedRevision())
               .build();
         });
+  }
+
+  private CompletableFuture<RevisionAtResponse> revisionAt(RevisionAtRequest request, Call call) {
+    BiFunction<ReadView, Permissions, RevisionAtResponse> search =
+        (view, access) ->
+            RevisionAtResponse.newBuilder()
+                .setHeader(header(view.currentRevision()))
+                .setRevision(view.revisionAt(request.getUnixMs()))
+                .build();
+    return context.router().readBarrier().thenCompose(passed -> read(call, search));
   }
 
   /** Reads from a view of this member's state, on a thread for reads. */

@@ -12,10 +12,12 @@ public interface Call {
   /** Returns the user who sent the latest request; null if the request needed no user. */
   @Nullable Caller caller();
 
-  /** Returns an empty command on behalf of the {@link #caller}. */
+  /** Returns an empty command on behalf of the {@link #caller}, or else one that names the client's certificate. */
   default KvCommand.Builder command() {
     Caller caller = caller();
-    return caller == null ? KvCommand.newBuilder() : KvCommand.newBuilder().setCaller(caller);
+    return caller == null
+        ? KvCommand.newBuilder().setCertificateName(client().name())
+        : KvCommand.newBuilder().setCaller(caller);
   }
 
   /** Returns the unverified credentials, for a handler that checks permissions itself. */

@@ -90,6 +90,7 @@ public enum Rpc {
   ADMIN_MOVE_LEADER("balsa.kv.Admin/MoveLeader", ROOT, "balsa/move-leader"),
   LIST_KEYS("balsa.kv.Admin/ListKeys", DEFERRED, "balsa/keys", LIMITED, LEARNER),
   KEY_HISTORY("balsa.kv.Admin/KeyHistory", DEFERRED, "balsa/history", LIMITED, LEARNER),
+  REVISION_AT("balsa.kv.Admin/RevisionAt", USER_READ, "balsa/revision", LIMITED),
 
   FOLLOW("balsa.kv.Standby/Follow", ROOT, ""),
 

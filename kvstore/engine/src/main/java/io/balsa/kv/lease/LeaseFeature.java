@@ -3,7 +3,7 @@ package io.balsa.kv.lease;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
-import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
@@ -11,7 +11,6 @@ import io.balsa.kv.request.Replica;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** The Lease service, and the expiry of leases while this member leads. Thread-safe. */
 public final class LeaseFeature implements Feature {
@@ -47,10 +46,9 @@ public final class LeaseFeature implements Feature {
     context.node().addListener(status -> service.onLeaderChange());
   }
 
-  /** Grants a lease on behalf of a user. Called by other services of this member, such as the Lock service. */
-  public CompletableFuture<LeaseGrantResponse> grant(
-      LeaseGrantRequest request, @Nullable Caller caller) {
-    return service.grant(request, caller);
+  /** Grants a lease on behalf of the user of an empty command. Called by other services, such as Lock. */
+  public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
+    return service.grant(request, origin);
   }
 
   /** Returns the number of leases if this member leads, and 0 otherwise. */

@@ -108,12 +108,11 @@ public final class LeaseService {
   }
 
   private CompletableFuture<LeaseGrantResponse> leaseGrant(LeaseGrantRequest request, Call call) {
-    return grant(request, call.caller());
+    return grant(request, call.command().build());
   }
 
-  /** Grants a lease on behalf of a user. Also used by other services of this member. */
-  public CompletableFuture<LeaseGrantResponse> grant(
-      LeaseGrantRequest request, @Nullable Caller caller) {
+  /** Grants a lease on behalf of the user of an empty command. Also used by other services of this member. */
+  public CompletableFuture<LeaseGrantResponse> grant(LeaseGrantRequest request, KvCommand origin) {
     if (request.getTTL() > LeaseConfig.TTL_SECONDS_MAX) {
       return CompletableFuture.failedFuture(KvError.LEASE_TTL_TOO_LARGE.exception());
     }
@@ -126,13 +125,9 @@ public final class LeaseService {
     if (isIdGenerated) {
       grant.setID(random.nextLong(1, Long.MAX_VALUE));
     }
-    KvCommand.Builder command = KvCommand.newBuilder().setLeaseGrant(grant);
-    if (caller != null) {
-      command.setCaller(caller);
-    }
     return router
         .propose(
-            command,
+            origin.toBuilder().setLeaseGrant(grant),
             result -> {
               LeaseGrantResponse response = CommandResults.of(result, LeaseGrantResponse.class);
               return response.toBuilder().setHeader(withMember(response.getHeader())).build();
@@ -140,7 +135,7 @@ public final class LeaseService {
         .exceptionallyCompose(
             failure ->
                 isIdGenerated && isLeaseExists(failure)
-                    ? grant(request, caller)
+                    ? grant(request, origin)
                     : CompletableFuture.failedFuture(failure));
   }
 

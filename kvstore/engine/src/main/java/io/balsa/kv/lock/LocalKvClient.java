@@ -9,7 +9,6 @@ import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
-import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CommandResults;
@@ -21,7 +20,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * In-process access to the store for the Lock and Election services. Requests pass the same checks as those of remote
@@ -30,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 public final class LocalKvClient {
   private final Parts parts;
 
-  /** The user on whose behalf commands are proposed; null without authentication. */
-  private final @Nullable Caller caller;
+  /** An empty command that names the user on whose behalf commands are proposed. */
+  private final KvCommand origin;
 
   /** @param grants grants a lease through the Lease service, on behalf of a user */
   public record Parts(
@@ -39,21 +37,20 @@ public final class LocalKvClient {
       KvStateMachine state,
       RequestValidator validator,
       Scheduler reads,
-      BiFunction<LeaseGrantRequest, @Nullable Caller, CompletableFuture<LeaseGrantResponse>>
-          grants) {}
+      BiFunction<LeaseGrantRequest, KvCommand, CompletableFuture<LeaseGrantResponse>> grants) {}
 
   public LocalKvClient(Parts parts) {
-    this(parts, null);
+    this(parts, KvCommand.getDefaultInstance());
   }
 
-  private LocalKvClient(Parts parts, @Nullable Caller caller) {
+  private LocalKvClient(Parts parts, KvCommand origin) {
     this.parts = parts;
-    this.caller = caller;
+    this.origin = origin;
   }
 
   /** Returns a client for the user of a call. The client can be used on any thread. */
   LocalKvClient forCaller(Call call) {
-    return new LocalKvClient(parts, call.caller());
+    return new LocalKvClient(parts, call.command().build());
   }
 
   CompletableFuture<TxnResponse> txn(TxnRequest request) {
@@ -91,7 +88,7 @@ public final class LocalKvClient {
   CompletableFuture<Long> grantLease(long ttlSeconds) {
     return parts
         .grants()
-        .apply(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build(), caller)
+        .apply(LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build(), origin)
         .thenApply(LeaseGrantResponse::getID);
   }
 
@@ -122,10 +119,7 @@ public final class LocalKvClient {
   }
 
   private CompletableFuture<KvResult> propose(KvCommand.Builder command) {
-    if (caller != null) {
-      command.setCaller(caller);
-    }
-    return parts.router().propose(command);
+    return parts.router().propose(command.mergeFrom(origin));
   }
 
   ResponseHeader headerAt(long revision) {

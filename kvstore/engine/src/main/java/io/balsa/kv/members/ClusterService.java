@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The Cluster service of the etcd v3 API. A call that changes the member list completes when this member has applied the
@@ -78,7 +77,7 @@ public final class ClusterService {
             .setIsLearner(request.getIsLearner())
             .build();
     changer.rules(context.replica().status()).checkQuorumForAdding(added.getIsLearner());
-    return change(call.caller(), rules -> rules.add(added))
+    return change(call, rules -> rules.add(added))
         .thenApply(
             done ->
                 MemberAddResponse.newBuilder()
@@ -102,7 +101,7 @@ public final class ClusterService {
       MemberRemoveRequest request, Call call) {
     MemberId id = new MemberId(request.getID());
     changer.rules(context.replica().status()).checkQuorumForRemoving(id);
-    return change(call.caller(), rules -> rules.remove(id))
+    return change(call, rules -> rules.remove(id))
         .thenApply(
             done ->
                 MemberRemoveResponse.newBuilder()
@@ -118,7 +117,7 @@ public final class ClusterService {
       throw KvError.MEMBER_NOT_FOUND.exception();
     }
     List<String> urls = MemberUrls.ofRequest(request.getPeerURLsList());
-    return change(call.caller(), rules -> rules.update(id, urls))
+    return change(call, rules -> rules.update(id, urls))
         .thenApply(
             done ->
                 MemberUpdateResponse.newBuilder()
@@ -129,7 +128,7 @@ public final class ClusterService {
 
   private CompletableFuture<MemberPromoteResponse> memberPromote(
       MemberPromoteRequest request, Call call) {
-    return change(call.caller(), rules -> rules.promote(new MemberId(request.getID())))
+    return change(call, rules -> rules.promote(new MemberId(request.getID())))
         .thenApply(
             done ->
                 MemberPromoteResponse.newBuilder()
@@ -139,9 +138,10 @@ public final class ClusterService {
   }
 
   /** Checks the caller's permission at each attempt, after the read barrier. */
-  private CompletableFuture<Void> change(
-      @Nullable Caller caller, Function<MemberRules, MembershipChange> plan) {
+  private CompletableFuture<Void> change(Call call, Function<MemberRules, MembershipChange> plan) {
+    Caller caller = call.caller();
     return changer.change(
+        call.client().name(),
         rules -> {
           context.requireRoot(caller);
           return Optional.of(plan.apply(rules));

@@ -46,14 +46,21 @@ final class MemberChanger {
   /**
    * Runs the plan after a read barrier, and completes when this member has applied the change. After a TIMEOUT or
    * SERVER_STOPPED, the outcome is unknown. After all other errors, the list is unchanged.
+   *
+   * @param requester the user or the client certificate to record with the change
    */
-  CompletableFuture<Void> change(Plan plan) {
+  CompletableFuture<Void> change(String requester, Plan plan) {
     RequestRouter router = context.router();
     return router.retrying(
-        RETRY_PAUSE, () -> router.commandBarrier().thenCompose(passed -> propose(plan)));
+        RETRY_PAUSE, () -> router.commandBarrier().thenCompose(passed -> propose(requester, plan)));
   }
 
-  private CompletableFuture<Void> propose(Plan plan) {
+  /** Makes a change that no client has requested. */
+  CompletableFuture<Void> change(Plan plan) {
+    return change("", plan);
+  }
+
+  private CompletableFuture<Void> propose(String requester, Plan plan) {
     NodeStatus status = context.replica().status();
     if (status.membership().isJoint()
         || !status.membership().equals(status.committedMembership())) {
@@ -65,7 +72,7 @@ final class MemberChanger {
     }
     return context
         .node()
-        .changeMembership(change.get())
+        .changeMembership(new MemberList(status.membership()).requestedBy(requester, change.get()))
         .exceptionallyCompose(
             stopped -> CompletableFuture.failedFuture(KvError.SERVER_STOPPED.exception()))
         .thenAccept(MemberChanger::requireChanged);

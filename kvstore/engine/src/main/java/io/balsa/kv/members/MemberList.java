@@ -2,15 +2,16 @@ package io.balsa.kv.members;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.members.MemberListData;
 import io.balsa.kv.request.MemberDirectory;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import java.net.URI;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,8 @@ import java.util.stream.Stream;
 /**
  * A Raft membership as the member list of etcd's API. Immutable.
  *
- * <p>The data of each member is its {@link Member} message with the name and the URLs. The data of the group is the ids
- * of the removed members, oldest first. A member that was added as a voter is a <em>pending voter</em> until it has
+ * <p>The data of each member is its {@link Member} message with the name and the URLs. The data of the group is a
+ * {@link MemberListData}. A member that was added as a voter is a <em>pending voter</em> until it has
  * caught up: etcd's API shows a voter, but Raft has a promotable learner, which counts towards no quorum.
  */
 public final class MemberList implements MemberDirectory {
@@ -34,15 +35,13 @@ public final class MemberList implements MemberDirectory {
 
   private final Membership membership;
   private final List<Member> members;
-  private final List<MemberId> removed = new ArrayList<>();
+  private final List<MemberId> removed;
 
   public MemberList(Membership membership) {
     this.membership = membership;
     this.members = membership.members().stream().map(this::decode).toList();
-    Bytes ids = membership.data().group();
-    for (int at = 0; at < ids.size(); at += Long.BYTES) {
-      removed.add(new MemberId(ids.getLong(at)));
-    }
+    this.removed =
+        decodeGroup(membership.data()).getRemovedIdsList().stream().map(MemberId::new).toList();
   }
 
   /** Returns the first membership of a cluster with these voters. */
@@ -117,9 +116,30 @@ public final class MemberList implements MemberDirectory {
 
   private static Bytes encodeRemoved(List<MemberId> all) {
     List<MemberId> newest = all.subList(Math.max(0, all.size() - REMOVED_MAX), all.size());
-    ByteBuffer ids = ByteBuffer.allocate(Long.BYTES * newest.size());
-    newest.forEach(id -> ids.putLong(id.value()));
-    return Bytes.wrap(ids.array());
+    MemberListData.Builder data = MemberListData.newBuilder();
+    newest.forEach(id -> data.addRemovedIds(id.value()));
+    return Bytes.wrap(data.build().toByteArray());
+  }
+
+  /** Returns the user or the client certificate that has requested the latest change; empty if there is none. */
+  public String requester() {
+    return decodeGroup(membership.data()).getRequester();
+  }
+
+  /** Adds the {@link #requester} to a change of this list. */
+  MembershipChange requestedBy(String user, MembershipChange change) {
+    Membership.Data data = change.data();
+    MemberListData group = decodeGroup(data.group().size() == 0 ? membership.data() : data);
+    byte[] named = group.toBuilder().setRequester(Stamp.truncate(user)).build().toByteArray();
+    return change.withData(new Membership.Data(data.members(), Bytes.wrap(named)));
+  }
+
+  private static MemberListData decodeGroup(Membership.Data data) {
+    try {
+      return MemberListData.parseFrom(data.group().toByteArray());
+    } catch (InvalidProtocolBufferException e) {
+      throw new DataCorruptionException("the data of the member list is damaged", e);
+    }
   }
 
   public static NodeId node(Member member) {

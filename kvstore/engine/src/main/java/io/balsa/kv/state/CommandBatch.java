@@ -6,6 +6,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmResponse;
@@ -117,6 +118,8 @@ final class CommandBatch {
   /** Whether the current command was translated from etcd's log. Other members may have imported its effect. */
   private boolean isFromEtcd;
 
+  private Stamp stamp = Stamp.NONE;
+
   /**
    * @param published the state before this batch
    * @param responseMemory the memory that may be used for the responses to clients
@@ -159,6 +162,7 @@ final class CommandBatch {
     try {
       KvCommand decoded = CommandCodec.decode(command.payload());
       isFromEtcd = decoded.getFromEtcd();
+      stamp = Stamp.of(command.timeMillis(), decoded);
       if (auth.enabled()) {
         CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.keys(rows, lease));
       }
@@ -379,7 +383,7 @@ final class CommandBatch {
   }
 
   private MvccWriter writer() {
-    return new MvccWriter(rows, revision, compacted, bytesMax - eventBytes);
+    return new MvccWriter(rows, revision, compacted, bytesMax - eventBytes, stamp);
   }
 
   /** Adds the writes of this batch. */

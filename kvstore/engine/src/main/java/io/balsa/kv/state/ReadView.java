@@ -63,6 +63,9 @@ public interface ReadView extends AutoCloseable {
    */
   List<KeyChange> changes(ByteString key, long before, int limit);
 
+  /** Returns the revision that was current at a time. Fails with COMPACTED if the history doesn't tell. */
+  long revisionAt(long unixMillis);
+
   /** Evaluates a read-only transaction. All compares and ranges of the transaction see the same state. */
   TxnResponse txnReadOnly(TxnRequest request, ResultMemory memory);
 

@@ -16,6 +16,7 @@ import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.mvcc.KeyChanges;
 import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.mvcc.RevisionStamps;
 import io.balsa.kv.state.range.EncodedPage;
 import io.balsa.kv.state.range.EncodedRange;
 import io.balsa.kv.state.range.KeyCounter;
@@ -89,6 +90,12 @@ final class SnapshotReadView implements ReadView {
   public List<KeyChange> changes(ByteString key, long before, int limit) {
     ensureOpen();
     return KeyChanges.before(before, key, limit, reader);
+  }
+
+  @Override
+  public long revisionAt(long unixMillis) {
+    ensureOpen();
+    return RevisionStamps.revisionAt(unixMillis, reader);
   }
 
   @Override

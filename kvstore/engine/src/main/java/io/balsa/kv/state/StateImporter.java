@@ -1,5 +1,6 @@
 package io.balsa.kv.state;
 
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
@@ -82,7 +83,7 @@ public final class StateImporter implements AutoCloseable {
    * @param event not used after this method has returned
    */
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
-    new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX)
+    new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE)
         .replay(position.sub(), isDelete, event);
     commit();
   }

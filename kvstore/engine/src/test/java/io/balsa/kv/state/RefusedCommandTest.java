@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.MvccWriter;
 import io.balsa.kv.state.rows.BatchOverlay;
@@ -25,16 +26,16 @@ final class RefusedCommandTest {
         StoreSnapshot snapshot = store.snapshot()) {
       BatchOverlay rows =
           new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
-      new MvccWriter(rows, 1, -1, 1 << 20).put(bytes("a"), bytes("kept"), 0);
+      new MvccWriter(rows, 1, -1, 1 << 20, Stamp.NONE).put(bytes("a"), bytes("kept"), 0);
       rows.commit(new CRC32C());
 
-      MvccWriter refused = new MvccWriter(rows, 2, -1, 1 << 20);
+      MvccWriter refused = new MvccWriter(rows, 2, -1, 1 << 20, Stamp.NONE);
       refused.put(bytes("b"), bytes("1"), 0);
       refused.deleteRange(bytes("a"), bytes(""), null);
       assertThat(refused.reader().latest(bytes("a"))).isNull();
       rows.rollBack();
 
-      MvccReader after = new MvccWriter(rows, 2, -1, 1 << 20).reader();
+      MvccReader after = new MvccWriter(rows, 2, -1, 1 << 20, Stamp.NONE).reader();
       assertThat(after.latest(bytes("a"))).isNotNull();
       assertThat(after.latest(bytes("b"))).isNull();
     }
@@ -46,7 +47,7 @@ final class RefusedCommandTest {
         StoreSnapshot snapshot = store.snapshot()) {
       BatchOverlay rows =
           new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
-      MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20);
+      MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20, Stamp.NONE);
       assertThatThrownBy(
               () ->
                   new TxnWriter(writer, (key, end, memory) -> 0, ResultMemory.UNLIMITED)

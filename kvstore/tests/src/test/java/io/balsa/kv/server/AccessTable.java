@@ -81,7 +81,7 @@ final class AccessTable {
         Needs.PERMISSION,
         named,
         "RoleAdd RoleGet RoleDelete RoleGrantPermission RoleRevokePermission");
-    rows("balsa.kv.Admin", Needs.USER, none, "ClusterStatus");
+    rows("balsa.kv.Admin", Needs.USER, none, "ClusterStatus RevisionAt");
     rows("balsa.kv.Admin", Needs.PERMISSION, none, "MoveLeader ListKeys");
     rows("balsa.kv.Admin", Needs.PERMISSION, named, "KeyHistory");
     rows("balsa.kv.Standby", Needs.PERMISSION, none, "Follow");

@@ -264,6 +264,7 @@ final class ConsoleTest {
     page.await("document.querySelector('a[href=\"#/key//config/limit\"]')");
     page.run("document.querySelector('a[href=\"#/key//config/limit\"]').click()");
     page.awaitText("{ \"max\": 2, \"unit\": \"s\" }");
+    page.await("/\\d:\\d\\d:\\d\\d/.test(document.querySelector('.history .stamp').textContent)");
     page.click("Changes");
     page.awaitText("- \"max\": 1, + \"max\": 2,");
     page.run("document.querySelectorAll('.history button')[1].click()");

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.admin.KeyChange;
 import io.balsa.kv.state.rows.Tables;
@@ -27,7 +28,8 @@ public final class KeyChanges {
       if (change.getRevision() == 0) {
         break;
       }
-      changes.add(change);
+      Stamp stamp = RevisionStamps.of(change.getRevision(), reader);
+      changes.add(change.toBuilder().setUnixMs(stamp.timeMillis()).setUser(stamp.user()).build());
       revision = change.getRevision() - 1;
     }
     return changes;

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.BatchOverlay;
@@ -29,6 +30,7 @@ public final class MvccWriter {
   /** The revision that is created if at least one key changes. */
   private final long newRevision;
 
+  private final Stamp stamp;
   private final long compacted;
   private final long eventBytesMax;
 
@@ -44,7 +46,9 @@ public final class MvccWriter {
   private int deletes;
 
   /** @param eventBytesMax the maximum size of the events in memory; if they exceed it, listeners read the history */
-  public MvccWriter(BatchOverlay rows, long currentRevision, long compacted, long eventBytesMax) {
+  public MvccWriter(
+      BatchOverlay rows, long currentRevision, long compacted, long eventBytesMax, Stamp stamp) {
+    this.stamp = stamp;
     this.rows = rows;
     this.eventBytesMax = eventBytesMax;
     this.newRevision = currentRevision + 1;
@@ -197,7 +201,7 @@ public final class MvccWriter {
   private void append(EventRow event, @Nullable VersionRow prev) {
     HistoryPosition position = nextPosition();
     changes++;
-    EventRow stored = rows.putEvent(position, event);
+    EventRow stored = rows.putEvent(position, event, stamp);
     if (event.isIndexed() && prev != null) {
       rows.put(
           Tables.index(event.key(), position.revision(), position.sub()),

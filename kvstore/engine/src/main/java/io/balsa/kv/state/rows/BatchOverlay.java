@@ -1,5 +1,6 @@
 package io.balsa.kv.state.rows;
 
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreWrites;
@@ -49,8 +50,8 @@ public final class BatchOverlay implements OrderedReader {
   }
 
   /** Adds an event to the history. Returns an equal event that retains only its row, and not the command's array. */
-  public EventRow putEvent(HistoryPosition position, EventRow event) {
-    byte[] row = event.encode();
+  public EventRow putEvent(HistoryPosition position, EventRow event, Stamp stamp) {
+    byte[] row = event.encode(stamp);
     put(Tables.log(position.revision(), position.sub()), row);
     return EventRow.decode(row);
   }

@@ -2,12 +2,15 @@ package io.balsa.kv.state.rows;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.invariant.InvariantViolation;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * +----------+---------------+--------------+------------+-------------+-----------+----------+---------+-----------
  *   0 put, 1 delete            position of the superseded version, 0 if the key didn't exist
  * </pre>
+ *
+ * <p>If the kind has the flag {@link #STAMPED}, the revision's {@link Stamp} precedes the key: time (8), size of the
+ * user (2), user. All events of a revision repeat it, because a compaction may remove any of them.
  *
  * <p>The link to the superseded version makes three operations cheap. Reading an event's {@code prev_kv} takes one
  * lookup. Compaction takes one scan of the history, because each event names the version that it superseded. Reading a
@@ -32,7 +38,7 @@ public record EventRow(
     long lease,
     ByteString key,
     ByteString value) {
-  /** The size of a row without its key and its value. */
+  /** The size of a row without its stamp, its key and its value. */
   public static final int HEADER_BYTES = 41;
 
   /** The size of the part of a row that {@link #prevIn} reads. */
@@ -43,6 +49,11 @@ public record EventRow(
    * never change, because it determines which index rows exist, and the state hash covers these rows.
    */
   static final int LINKS_MAX = 16;
+
+  private static final int DELETE = 1;
+  private static final int STAMPED = 2;
+  private static final int USER_AT = HEADER_BYTES + Long.BYTES + Short.BYTES;
+  private static final int USER_BYTES_MAX = 3 * Stamp.USER_CHARS_MAX;
 
   public static EventRow put(
       ByteString key, HistoryPosition prev, VersionRow written, ByteString value) {
@@ -97,10 +108,17 @@ public record EventRow(
     return isDelete || version % LINKS_MAX == 0;
   }
 
-  public byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + key.size() + value.size());
-    out.put((byte) (isDelete ? 1 : 0)).putLong(prev.revision()).putInt(prev.sub());
+  byte[] encode(Stamp stamp) {
+    boolean isStamped = stamp.timeMillis() != 0;
+    byte[] user = stamp.user().getBytes(StandardCharsets.UTF_8);
+    int keyAt = isStamped ? USER_AT + user.length : HEADER_BYTES;
+    ByteBuffer out = ByteBuffer.allocate(keyAt + key.size() + value.size());
+    out.put((byte) ((isDelete ? DELETE : 0) | (isStamped ? STAMPED : 0)));
+    out.putLong(prev.revision()).putInt(prev.sub());
     out.putLong(create).putLong(version).putLong(lease).putInt(key.size());
+    if (isStamped) {
+      out.putLong(stamp.timeMillis()).putShort((short) user.length).put(user);
+    }
     key.copyTo(out);
     value.copyTo(out);
     return out.array();
@@ -110,11 +128,28 @@ public record EventRow(
   public static EventRow decode(byte[] row) {
     Invariant.check(row.length >= HEADER_BYTES, "an event row has only %d bytes", row.length);
     int keySize = ByteBuffer.wrap(row).getInt(HEADER_BYTES - Integer.BYTES);
-    int valueAt = HEADER_BYTES + keySize;
+    int keyAt = keyAt(row);
+    int valueAt = keyAt + keySize;
     return decode(
         row,
-        UnsafeByteOperations.unsafeWrap(row, HEADER_BYTES, keySize),
+        UnsafeByteOperations.unsafeWrap(row, keyAt, keySize),
         UnsafeByteOperations.unsafeWrap(row, valueAt, row.length - valueAt));
+  }
+
+  private static int keyAt(byte[] row) {
+    return (row[0] & STAMPED) == 0
+        ? HEADER_BYTES
+        : USER_AT + ByteBuffer.wrap(row).getShort(USER_AT - Short.BYTES);
+  }
+
+  /** Reads only the stamp of a cursor's row. */
+  public static Stamp stampAt(StoreCursor cursor) {
+    byte[] row = cursor.valuePrefix(USER_AT + USER_BYTES_MAX);
+    if ((row[0] & STAMPED) == 0) {
+      return Stamp.NONE;
+    }
+    String user = new String(row, USER_AT, keyAt(row) - USER_AT, StandardCharsets.UTF_8);
+    return new Stamp(ByteBuffer.wrap(row).getLong(HEADER_BYTES), user);
   }
 
   /** Decodes a row of which only the first {@link #HEADER_BYTES} were read. The key and the value are empty. */
@@ -130,7 +165,7 @@ public record EventRow(
 
   private static EventRow decode(byte[] row, ByteString key, ByteString value) {
     ByteBuffer in = ByteBuffer.wrap(row);
-    boolean isDelete = in.get() == 1;
+    boolean isDelete = (in.get() & DELETE) != 0;
     HistoryPosition prev = new HistoryPosition(in.getLong(), in.getInt());
     return new EventRow(isDelete, prev, in.getLong(), in.getLong(), in.getLong(), key, value);
   }

@@ -167,7 +167,8 @@ final class Attempts {
     String user = pick(random, USERS);
     String role = coin ? AuthState.ROOT : pick(random, ROLES);
     return switch (rpc) {
-      case LEASE_LEASES, MEMBER_LIST, STATUS, CLUSTER_STATUS -> checked(PER_RESPONSE, empty());
+      case LEASE_LEASES, MEMBER_LIST, STATUS, CLUSTER_STATUS, REVISION_AT ->
+          checked(PER_RESPONSE, empty());
       case ALARM ->
           coin
               ? checked(PER_RESPONSE, empty())

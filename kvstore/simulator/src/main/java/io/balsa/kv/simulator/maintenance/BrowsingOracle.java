@@ -2,6 +2,7 @@ package io.balsa.kv.simulator.maintenance;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.admin.KeyChange;
 import io.balsa.kv.proto.admin.KeyEntry;
@@ -9,6 +10,8 @@ import io.balsa.kv.proto.admin.KeyHistoryRequest;
 import io.balsa.kv.proto.admin.KeyHistoryResponse;
 import io.balsa.kv.proto.admin.ListKeysRequest;
 import io.balsa.kv.proto.admin.ListKeysResponse;
+import io.balsa.kv.proto.admin.RevisionAtRequest;
+import io.balsa.kv.proto.admin.RevisionAtResponse;
 import io.balsa.kv.simulator.client.CallOracle;
 import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.history.History;
@@ -17,7 +20,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 
 /** Compares the console's folders and histories of keys with the cluster's history. */
 final class BrowsingOracle implements CallOracle {
@@ -27,6 +32,9 @@ final class BrowsingOracle implements CallOracle {
 
   private final StoreRun run;
   private final History history;
+
+  /** The stamps that members have reported, by revision. */
+  private final NavigableMap<Long, Stamp> stamps = new TreeMap<>();
 
   BrowsingOracle(StoreRun run) {
     this.run = run;
@@ -39,7 +47,40 @@ final class BrowsingOracle implements CallOracle {
       checkPage(call, (ListKeysRequest) call.request(), page);
     } else if (response instanceof KeyHistoryResponse changes) {
       checkChanges(call, (KeyHistoryRequest) call.request(), changes);
+    } else if (response instanceof RevisionAtResponse found) {
+      checkRevision(call, ((RevisionAtRequest) call.request()).getUnixMs(), found);
     }
+  }
+
+  /** Returns the time of a revision near this one, in milliseconds; 0 if none is known. */
+  long timeNear(long revision) {
+    var known = stamps.ceilingEntry(revision);
+    return known == null ? 0 : known.getValue().timeMillis();
+  }
+
+  private void checkRevision(SimCall call, long timeMillis, RevisionAtResponse found) {
+    stamps
+        .headMap(found.getHeader().getRevision(), true)
+        .forEach(
+            (revision, stamp) ->
+                run.check(
+                    stamp.equals(Stamp.NONE)
+                        || (revision <= found.getRevision()) == (stamp.timeMillis() <= timeMillis),
+                    PROPERTY,
+                    "%s finds revision %d at time %d, but revision %d has %s",
+                    call,
+                    found.getRevision(),
+                    timeMillis,
+                    revision,
+                    stamp));
+  }
+
+  /** All keys and members report the same stamp for a revision. Returns the change without it. */
+  private KeyChange checkStamp(KeyChange change) {
+    Stamp stamp = new Stamp(change.getUnixMs(), change.getUser());
+    Stamp first = stamps.computeIfAbsent(change.getRevision(), revision -> stamp);
+    run.check(first.equals(stamp), PROPERTY, "%s was reported with %s before", change, first);
+    return change.toBuilder().clearUnixMs().clearUser().build();
   }
 
   /** Each key of the page has exactly one entry, itself or its folder, and each entry has a key. */
@@ -82,7 +123,8 @@ final class BrowsingOracle implements CallOracle {
     int count = response.getChangesCount();
     boolean isRight =
         count <= all.size()
-            && all.subList(0, count).equals(response.getChangesList())
+            && all.subList(0, count)
+                .equals(response.getChangesList().stream().map(this::checkStamp).toList())
             && (count == all.size()
                 ? !response.getMore()
                 : response.getMore()

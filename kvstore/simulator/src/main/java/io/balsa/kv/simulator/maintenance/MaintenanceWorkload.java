@@ -16,6 +16,7 @@ import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.proto.admin.KeyHistoryRequest;
 import io.balsa.kv.proto.admin.ListKeysRequest;
+import io.balsa.kv.proto.admin.RevisionAtRequest;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.history.History;
 import io.balsa.kv.simulator.member.SimMember;
@@ -40,6 +41,7 @@ public final class MaintenanceWorkload implements Workload {
   private final History history;
   private final SplittableRandom random;
   private final SimClient client;
+  private final BrowsingOracle browsing;
 
   public MaintenanceWorkload(StoreRun run) {
     this.run = run;
@@ -47,7 +49,8 @@ public final class MaintenanceWorkload implements Workload {
     this.random = run.random();
     this.client = run.cluster().clients().create("console");
     run.cluster().clients().observe(new StatusOracle(run));
-    run.cluster().clients().observe(new BrowsingOracle(run));
+    this.browsing = new BrowsingOracle(run);
+    run.cluster().clients().observe(browsing);
   }
 
   /** Optional features. The check at the start must never refuse a healthy member. */
@@ -85,7 +88,7 @@ public final class MaintenanceWorkload implements Workload {
     if (run.isStopping()) {
       return;
     }
-    switch (random.nextInt(12)) {
+    switch (random.nextInt(13)) {
       case 0 -> call(Rpc.STATUS, StatusRequest.getDefaultInstance());
       case 1 -> call(Rpc.CLUSTER_STATUS, ClusterStatusRequest.getDefaultInstance());
       case 2 -> call(Rpc.DEFRAGMENT, DefragmentRequest.getDefaultInstance());
@@ -100,6 +103,12 @@ public final class MaintenanceWorkload implements Workload {
                   .setKey(someKey())
                   .setBefore(someRevision())
                   .setLimit(random.nextInt(6))
+                  .build());
+      case 10 ->
+          call(
+              Rpc.REVISION_AT,
+              RevisionAtRequest.newBuilder()
+                  .setUnixMs(browsing.timeNear(someRevision()) - random.nextInt(2))
                   .build());
       default -> {
         HashKVRequest request = HashKVRequest.newBuilder().setRevision(someRevision()).build();

@@ -4,7 +4,7 @@ import { call } from '../api.js';
 import { fromBase64, fromText, toBase64, toLabel, toText } from '../bytes.js';
 import { leader } from '../cluster.js';
 import { diff, withoutDistantLines } from '../diff.js';
-import { count, duration, hexId, number, size } from '../format.js';
+import { count, duration, hexId, moment, number, size } from '../format.js';
 import { ask } from '../parts/dialog.js';
 import { notice, refusal } from '../parts/message.js';
 import { link, parent } from '../route.js';
@@ -243,6 +243,7 @@ function history() {
         (change) => html`<li>
           <button aria-pressed=${change === current} @click=${() => select({ revision: number(change.revision), base: 0 })}>
             <span>revision ${count(change.revision)}</span>
+            <small class="stamp">${change.unix_ms ? moment(change.unix_ms) : ''}${change.user ? html` by <bdi>${toLabel(fromText(change.user))}</bdi>` : ''}</small>
             <small>${change.deleted ? 'deleted' : `version ${count(change.version)} · ${size(change.value_size)}`}</small>
           </button>
         </li>`,
