@@ -91,6 +91,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
     context.getLogger("io.netty").setLevel(Level.WARN);
     context.getLogger("io.grpc").setLevel(Level.WARN);
+    // Its debug lines contain the signed headers, including session tokens.
+    context.getLogger("software.amazon").setLevel(Level.WARN);
   }
 
   private static Layout<ILoggingEvent> layout(Format format, LoggerContext context) {
