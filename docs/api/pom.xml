@@ -164,7 +164,7 @@
                 <argument>${project.basedir}/overview.html</argument>
                 <argument>-group</argument>
                 <argument>Replicate a state machine</argument>
-                <argument>io.balsa.raft:io.balsa.raft.recipes*:io.balsa.raft.spi:io.balsa.raft.runtime:io.balsa.raft.session:io.balsa.raft.model</argument>
+                <argument>io.balsa.raft:io.balsa.raft.recipes*:io.balsa.raft.archive:io.balsa.raft.spi:io.balsa.raft.runtime:io.balsa.raft.session:io.balsa.raft.model</argument>
                 <argument>-group</argument>
                 <argument>Connect and store</argument>
                 <argument>io.balsa.raft.transport*:io.balsa.raft.file:io.balsa.raft.memory:io.balsa.raft.storage*</argument>

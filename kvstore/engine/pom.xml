@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-recipes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-storage-rocksdb</artifactId>
     </dependency>
     <dependency>

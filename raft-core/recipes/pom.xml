@@ -12,7 +12,7 @@
 
   <artifactId>balsa-raft-recipes</artifactId>
   <name>Balsa: Raft recipes</name>
-  <description>Replicated objects, maps, counters and locks, and tasks that run only on the leader.</description>
+  <description>Replicated objects, maps, counters and locks, tasks that run only on the leader, and continuous archives.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>

@@ -12,7 +12,6 @@ module io.balsa.raft {
   requires static org.jspecify;
 
   exports io.balsa.raft;
-  exports io.balsa.raft.archive;
   exports io.balsa.raft.failpoint;
   exports io.balsa.raft.file;
   exports io.balsa.raft.file.disk;

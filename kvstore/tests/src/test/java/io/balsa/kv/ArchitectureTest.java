@@ -215,6 +215,7 @@ final class ArchitectureTest {
     List<String> api = Files.readAllLines(Path.of("../../raft-core/core/api.txt"));
     Set<String> publicPackages =
         Set.of(
+            "io.balsa.raft.archive",
             "io.balsa.raft.transport.netty",
             "io.balsa.raft.transport.netty.tls",
             "io.balsa.raft.storage.rocksdb");

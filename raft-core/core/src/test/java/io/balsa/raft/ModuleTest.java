@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 
 /** The exported API of the module, and its use from the module path. */
 final class ModuleTest {
-  private static final int PUBLIC_TYPES_MAX = 71;
+  private static final int PUBLIC_TYPES_MAX = 60;
   private static final Path CLASSES = locationOf(RaftNode.class);
   private static final Path API = CLASSES.resolve("../../api.txt").normalize();
 

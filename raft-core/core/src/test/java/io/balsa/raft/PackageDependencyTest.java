@@ -62,7 +62,7 @@ final class PackageDependencyTest {
   private static final List<String> FACADE_VALUES = List.of("Outcome", "NodeStatus", "ReadMode");
 
   /** The packages built on the facade, which may use all of it. */
-  private static final List<String> ABOVE_THE_FACADE = List.of("session", "archive");
+  private static final List<String> ABOVE_THE_FACADE = List.of("session");
 
   @TestFactory
   Stream<DynamicTest> packagesHaveOnlyAllowedDependencies() {
@@ -74,17 +74,11 @@ final class PackageDependencyTest {
                     () -> dependencyRule(arrow.getKey(), arrow.getValue()).check(CLASSES)));
   }
 
-  @Test
-  void archiveUsesNeitherDriverNorProtocol() {
-    dependencyRule("archive", List.of("spi", "model", "file")).check(CLASSES);
-  }
-
   private static ArchRule dependencyRule(String from, List<String> to) {
     String[] forbidden =
         Stream.of(
                 "runtime",
                 "session",
-                "archive",
                 "driver",
                 "memory",
                 "file",
