@@ -32,6 +32,27 @@ class BackupReadmeProcessIT {
   }
 
   @Test
+  void lostClusterIsRestoredFromArchive() throws Exception {
+    int port = freeBasePort();
+    String page = "docs/store/backup.md";
+    String awaitUpload =
+        "until "
+            + bin
+            + "/balsactl backup restore --from $archive --revision=2 --dry-run; do :; done\n";
+
+    String out =
+        sh(
+            commands(page, "archive", port)
+                + awaitUpload
+                + commands(page, "verify", port)
+                + commands(page, "restore", port));
+
+    assertThat(out)
+        .contains("LAST REVISION", " ok\n", "The revision is 1000000002")
+        .endsWith("greeting\nhello\n");
+  }
+
+  @Test
   void backupIsRestoredToNewCluster() throws Exception {
     int port = freeBasePort();
     String commands = commands("docs/store/backup.md", "backup", port);

@@ -8,6 +8,7 @@ import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.output.ByteText;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.model.StartupException;
+import io.balsa.kv.model.UsageException;
 import io.balsa.kv.server.RestoreException;
 import io.balsa.kv.server.config.GoDuration;
 import io.balsa.raft.model.StorageException;
@@ -212,6 +213,7 @@ public final class BalsaCtl implements Invocation.Source {
   private static String describe(Exception exception) throws Exception {
     if (exception instanceof CtlException
         || exception instanceof StartupException
+        || exception instanceof UsageException
         || exception instanceof RestoreException
         || exception instanceof StorageException) {
       return String.valueOf(exception.getMessage());

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.access.AuthCommand;
 import io.balsa.kv.ctl.access.RoleCommand;
 import io.balsa.kv.ctl.access.UserCommand;
+import io.balsa.kv.ctl.backup.BackupCommand;
 import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.cluster.AlarmCommand;
 import io.balsa.kv.ctl.cluster.CheckCommand;
@@ -58,6 +59,7 @@ final class CommandIndex {
           "alarm",
           "defrag",
           "snapshot",
+          "backup",
           "user",
           "role",
           "auth",
@@ -82,6 +84,7 @@ final class CommandIndex {
           "member",
           "alarm",
           "snapshot",
+          "backup",
           "user",
           "role",
           "auth",
@@ -124,6 +127,7 @@ final class CommandIndex {
       case "alarm" -> AlarmCommand.class;
       case "defrag" -> DefragCommand.class;
       case "snapshot" -> SnapshotCommand.class;
+      case "backup" -> BackupCommand.class;
       case "user" -> UserCommand.class;
       case "role" -> RoleCommand.class;
       case "auth" -> AuthCommand.class;

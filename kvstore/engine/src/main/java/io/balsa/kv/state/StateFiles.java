@@ -4,6 +4,7 @@ import io.balsa.kv.api.KvException;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
+import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
@@ -116,6 +117,8 @@ public final class StateFiles {
             Tables.STATE,
             new AppliedStateRow(newCluster.applied(), revision, compacted, old.hash()).encode());
 
+        // The old cluster may have renewed a lease after this state was saved.
+        LeaseTable.clearDeadlines(rows, writes);
         deleteAll(rows, Tables.allAlarms(), writes);
         TimelineTable.end(rows, old.applied().index(), writes);
 

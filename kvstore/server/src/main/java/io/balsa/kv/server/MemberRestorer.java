@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.maintenance.SnapshotFiles;
 import io.balsa.kv.maintenance.snapshot.SavedState;
+import io.balsa.kv.maintenance.snapshot.StateSource;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberList;
@@ -33,8 +34,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 
-/** Creates the data directory of a member of a new cluster from a snapshot. Immutable. */
+/** Creates the data directory of a member of a new cluster from a snapshot or an archive. Immutable. */
 public final class MemberRestorer {
   /*
    * All files are written to DIR.restoring next to the data directory and fsynced; one rename then publishes them. A
@@ -47,8 +49,6 @@ public final class MemberRestorer {
    * only a majority of the members.
    */
   private static final EntryId SNAPSHOT_ENTRY = new EntryId(1, 1);
-
-  private static final long DEFAULT_BUMP = 1_000_000_000;
 
   private final MemberEnvironment environment;
   private final Disk disk;
@@ -64,8 +64,7 @@ public final class MemberRestorer {
    * The member's flags, as for {@code balsa}, and the options that change the store's revision.
    *
    * @param standby whether the cluster follows another one until it is promoted
-   * @param bumpRevision the number to add to the revision; by default 0 for a database of etcd and 1,000,000,000 for a
-   *     snapshot of Balsa
+   * @param bumpRevision the number to add to the revision; by default {@link StateSource#defaultBump}
    * @param markCompacted whether to mark all revisions before the new revision as compacted; by default only if the
    *     revision is increased
    * @param skipsHashCheck whether to restore the snapshot even if its hash doesn't match
@@ -81,15 +80,20 @@ public final class MemberRestorer {
       Optional<Long> bumpRevision,
       Optional<Boolean> markCompacted,
       boolean skipsHashCheck,
-      SavedState.Progress progress) {}
+      StateSource.Progress progress) {
+
+    /** Returns the increase of the revision, given the default of the source. */
+    public long bump(long defaultBump) {
+      return bumpRevision.orElse(standby ? 0 : defaultBump);
+    }
+  }
 
   /** The options that change the state, with the defaults for the file. */
   private record Revisions(boolean standby, long bump, boolean markCompacted) {
 
-    /** @param keepsRevisions whether the revision isn't increased by default */
-    static Revisions of(Options options, boolean keepsRevisions) {
+    static Revisions of(Options options, long defaultBump) {
       boolean standby = options.standby();
-      long bump = options.bumpRevision().orElse(standby || keepsRevisions ? 0 : DEFAULT_BUMP);
+      long bump = options.bump(defaultBump);
       boolean markCompacted = options.markCompacted().orElse(bump > 0);
       if (standby && bump > 0) {
         throw new RestoreException(
@@ -125,30 +129,43 @@ public final class MemberRestorer {
 
   /** Like {@link #restore}, but creates the directory in the environment. The snapshot is a file of this machine. */
   public Result run(Path snapshot, Options options) throws IOException {
-    ServerConfig config = config(options);
-    if (options.bumpRevision().isPresent()) {
-      Revisions unused = Revisions.of(options, false); // Reports errors before reading the file.
-    }
-    Path target = config.dataDir().toAbsolutePath().normalize();
-    rejectExisting(target);
+    check(options);
     try (SavedState saved = SnapshotFiles.open(snapshot, options.skipsHashCheck())) {
-      Revisions revisions = Revisions.of(options, saved.isFromEtcd());
-      boolean containsLog =
-          options
-              .walDir()
-              .filter(dir -> dir.toAbsolutePath().normalize().startsWith(target))
-              .isPresent();
-      Path staging =
-          disk.exists(target) || containsLog
-              ? target.resolve(DataDirectory.RESTORING)
-              : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
-      deleteStaleStaging(staging);
-      try {
-        return create(staging, target, config, revisions, saved, options.progress());
-      } catch (StartupException | StorageException | IllegalArgumentException e) {
-        throw new RestoreException(String.valueOf(e.getMessage()), e);
-      }
+      return run(saved, options);
     }
+  }
+
+  /** Like {@link #run(Path, Options)}, for any source. */
+  public Result run(StateSource saved, Options options) throws IOException {
+    ServerConfig config = config(options);
+    Path target = check(options);
+    boolean containsLog =
+        options
+            .walDir()
+            .filter(dir -> dir.toAbsolutePath().normalize().startsWith(target))
+            .isPresent();
+    Path staging =
+        disk.exists(target) || containsLog
+            ? target.resolve(DataDirectory.RESTORING)
+            : target.resolveSibling(target.getFileName() + DataDirectory.RESTORING);
+    deleteStaleStaging(staging);
+    try {
+      return create(staging, target, config, saved, options);
+    } catch (StartupException | StorageException | IllegalArgumentException e) {
+      throw new RestoreException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Returns the data directory that a restore would create. Writes nothing.
+   *
+   * @throws RestoreException if the options are invalid or the directory isn't empty
+   */
+  public Path check(Options options) throws IOException {
+    Path target = config(options).dataDir().toAbsolutePath().normalize();
+    Revisions unused = Revisions.of(options, StateSource.USUAL_BUMP);
+    rejectExisting(target);
+    return target;
   }
 
   private ServerConfig config(Options options) {
@@ -182,38 +199,27 @@ public final class MemberRestorer {
   }
 
   private Result create(
-      Path staging,
-      Path target,
-      ServerConfig config,
-      Revisions revisions,
-      SavedState saved,
-      SavedState.Progress progress)
+      Path staging, Path target, ServerConfig config, StateSource saved, Options options)
       throws IOException {
     InitialCluster cluster = config.initialCluster();
     MemberId self = cluster.memberId(config.name());
-    long clusterId =
-        MemberId.restoredClusterId(
-            cluster.memberIds(),
-            String.join(
-                "\n",
-                saved.hash(),
-                String.join(",", cluster.peerUrls().keySet()),
-                revisions.standby() ? "standby" : "",
-                Long.toString(revisions.bump()),
-                Boolean.toString(revisions.markCompacted())));
-    MemberIdentity identity =
-        new MemberIdentity(clusterId, self, config.name(), BootstrapInfo.restored(cluster));
+    LongFunction<MemberIdentity> identity =
+        id -> new MemberIdentity(id, self, config.name(), BootstrapInfo.restored(cluster));
+    // The final id depends on the state, which an archive reveals only by its replay.
+    long draftId = MemberId.restoredClusterId(cluster.memberIds(), "");
     try (DataDirectory directory =
-        DataDirectory.open(disk, staging, identity, config.storage().walDir())) {
+        DataDirectory.open(disk, staging, identity.apply(draftId), config.storage().walDir())) {
       try (ResourceStack resources = new ResourceStack()) {
-        List<Alarm> alarms = saved.alarms();
-        long revision =
-            saved.createState(
-                environment.runtime(resources),
-                directory.state(),
-                config.state(),
-                progress,
-                () -> startNewCluster(directory, config, revisions, alarms));
+        saved.createState(
+            environment.runtime(resources),
+            directory.state(),
+            config.state(),
+            options.progress(),
+            directory::state);
+        Revisions revisions = Revisions.of(options, saved.defaultBump());
+        long clusterId = clusterId(cluster, saved, revisions);
+        directory.changeIdentity(identity.apply(clusterId));
+        long revision = startNewCluster(directory, config, revisions, saved.alarms());
         forceTree(staging);
         if (staging.startsWith(target)) {
           Path files = DataDirectory.filesIn(target);
@@ -242,6 +248,19 @@ public final class MemberRestorer {
         disk.deleteAll(staging);
       }
     }
+  }
+
+  /** Members with different initial states get different ids, and therefore refuse each other. */
+  private static long clusterId(InitialCluster cluster, StateSource saved, Revisions revisions) {
+    return MemberId.restoredClusterId(
+        cluster.memberIds(),
+        String.join(
+            "\n",
+            saved.hash(),
+            String.join(",", cluster.peerUrls().keySet()),
+            revisions.standby() ? "standby" : "",
+            Long.toString(revisions.bump()),
+            Boolean.toString(revisions.markCompacted())));
   }
 
   /** Makes a file durable, or a directory with its content. */

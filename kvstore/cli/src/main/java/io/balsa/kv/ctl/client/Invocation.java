@@ -1,16 +1,21 @@
 package io.balsa.kv.ctl.client;
 
+import io.balsa.kv.state.store.FileTree;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Deque;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** One run of {@code balsactl}: its standard input, its environment variables and its open connections. Thread-safe. */
 public final class Invocation implements AutoCloseable {
   private final InputStream in;
   private final Map<String, String> environment;
-  private final Queue<Runnable> atEnd = new ConcurrentLinkedQueue<>();
+  private final Deque<Runnable> atEnd = new ConcurrentLinkedDeque<>();
 
   /** The root command, through which the other commands find their invocation. */
   public interface Source {
@@ -38,9 +43,28 @@ public final class Invocation implements AutoCloseable {
     return environment;
   }
 
-  /** Registers a task that runs when the command has ended. */
-  void atEnd(Runnable task) {
-    atEnd.add(task);
+  /** Registers a task that runs when the command has ended, before those registered earlier. */
+  public void atEnd(Runnable task) {
+    atEnd.push(task);
+  }
+
+  /** Creates a private directory that is deleted when the command ends, also by Ctrl-C or SIGTERM. */
+  public Path scratchDirectory(Path parent) throws IOException {
+    Path dir = Files.createTempDirectory(parent, "balsactl-");
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(dir), "cleanup"));
+    atEnd(() -> delete(dir));
+    return dir;
+  }
+
+  private static synchronized void delete(Path dir) {
+    try {
+      if (Files.exists(dir)) {
+        // After the rename, a database that is still open can't add files.
+        FileTree.delete(Files.move(dir, Path.of(dir + ".deleted")));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("can't delete the temporary directory " + dir, e);
+    }
   }
 
   @Override

@@ -3,9 +3,13 @@ package io.balsa.kv.ctl.output;
 import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import picocli.CommandLine.Option;
 
 /** The output format of a command: a table or JSON. */
@@ -32,6 +36,29 @@ public final class Output {
 
   public boolean isJson() {
     return format == Format.json;
+  }
+
+  /** Prints rows as a table or a JSON array. The names are in camel case; a null cell is unknown. */
+  public void print(PrintWriter out, List<String> names, List<List<?>> rows) {
+    JsonArray objects = new JsonArray();
+    List<List<String>> lines = new ArrayList<>();
+    lines.add(
+        names.stream()
+            .map(name -> name.replaceAll("[A-Z]", " $0").toUpperCase(Locale.ROOT))
+            .toList());
+    for (List<?> row : rows) {
+      JsonObject object = new JsonObject();
+      for (int i = 0; i < names.size(); i++) {
+        object.add(names.get(i), JSON.toJsonTree(row.get(i)));
+      }
+      objects.add(object);
+      lines.add(row.stream().map(cell -> Objects.toString(cell, "-")).toList());
+    }
+    if (isJson()) {
+      out.println(json(objects));
+    } else {
+      columns(out, lines);
+    }
   }
 
   public static String json(Object value) {

@@ -1,11 +1,11 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.output.Output;
-import io.balsa.kv.maintenance.snapshot.SavedState;
+import io.balsa.kv.maintenance.snapshot.StateSource;
 import java.io.PrintWriter;
 
 /** Prints the progress of a long task, one line for each tenth of large files. Not thread-safe. */
-final class ByteProgress implements SavedState.Progress {
+final class ByteProgress implements StateSource.Progress {
   private static final int LINES = 10;
   private static final long STEP_BYTES_MIN = 64 << 20;
 

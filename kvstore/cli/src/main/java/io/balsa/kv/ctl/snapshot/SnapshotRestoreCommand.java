@@ -1,16 +1,12 @@
 package io.balsa.kv.ctl.snapshot;
 
 import io.balsa.kv.ctl.client.Program;
-import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.FormatOption;
 import io.balsa.kv.ctl.output.Output;
 import io.balsa.kv.server.MemberRestorer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,68 +46,10 @@ import picocli.CommandLine.Spec;
       """
     })
 final class SnapshotRestoreCommand implements Callable<Integer> {
-  private static final String DEFAULT_URL = "http://localhost:2380";
-
   @Parameters(paramLabel = "FILE", description = "Snapshot to restore.")
   private Path file = Path.of("");
 
-  @Option(names = "--name", description = "Name of the member (${DEFAULT-VALUE}).")
-  private String name = "default";
-
-  @Option(
-      names = "--initial-cluster",
-      paramLabel = "NAME=URL,...",
-      description = "All members of the new cluster: n1=URL,n2=URL (default: only this member).")
-  private String initialCluster = "";
-
-  @Option(
-      names = "--initial-cluster-token",
-      paramLabel = "TOKEN",
-      description = "Unique name of the new cluster (${DEFAULT-VALUE}).")
-  private String token = "etcd-cluster";
-
-  @Option(
-      names = "--initial-advertise-peer-urls",
-      paramLabel = "URL,...",
-      description = "URLs at which the other members reach this member (${DEFAULT-VALUE}).")
-  private String advertisePeerUrls = DEFAULT_URL;
-
-  @Option(
-      names = "--data-dir",
-      paramLabel = "DIR",
-      description = "Directory to create. If it exists, it must be empty (default: NAME.etcd).")
-  private Optional<Path> dataDir = Optional.empty();
-
-  @Option(
-      names = "--wal-dir",
-      paramLabel = "DIR",
-      description = "Directory for the Raft log, if the member runs with this flag.")
-  private Optional<Path> walDir = Optional.empty();
-
-  @Option(
-      names = "--standby",
-      description =
-          "Create a cluster that accepts no writes, but follows the cluster that saved the"
-              + " snapshot: see 'balsactl migrate'.")
-  private boolean standby;
-
-  @Option(
-      names = "--bump-revision",
-      paramLabel = "N",
-      description =
-          "Number to add to the revision (default: 1000000000; 0 for a snapshot of etcd,"
-              + " and in etcdutl and etcdctl).")
-  private Optional<Long> bumpRevision = Optional.empty();
-
-  @Option(
-      names = "--mark-compacted",
-      paramLabel = "true|false",
-      arity = "0..1",
-      fallbackValue = "true",
-      description =
-          "Mark all revisions before the new revision as compacted"
-              + " (default: true if --bump-revision is greater than 0).")
-  private Optional<Boolean> markCompacted = Optional.empty();
+  @Mixin private RestoreOptions member = new RestoreOptions();
 
   @Option(
       names = "--skip-hash-check",
@@ -133,7 +71,7 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (Program.of(command).isEtcdTool()) {
-      useRulesOfEtcdutl();
+      member.useRulesOfEtcdutl();
     }
     if (skipsHashCheck) {
       command
@@ -144,33 +82,8 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
                   + file
                   + ". If the file is damaged, the new cluster may lack keys or have wrong values");
     }
-    MemberRestorer.Result restored =
-        MemberRestorer.restore(
-            file,
-            new MemberRestorer.Options(
-                name,
-                initialCluster,
-                token,
-                advertisePeerUrls,
-                dataDir,
-                walDir,
-                standby,
-                bumpRevision,
-                markCompacted,
-                skipsHashCheck,
-                new ByteProgress(command.commandLine().getErr(), "restored")));
-    print(restored);
+    print(MemberRestorer.restore(file, member.toOptions(skipsHashCheck)));
     return 0;
-  }
-
-  private void useRulesOfEtcdutl() {
-    long bump = bumpRevision.orElse(0L);
-    if (markCompacted.orElse(false) != (bump > 0)) {
-      throw new CtlException(
-          CtlException.INVALID_ARGUMENTS,
-          "--bump-revision and --mark-compacted belong together: set both");
-    }
-    bumpRevision = Optional.of(bump);
   }
 
   private void print(MemberRestorer.Result restored) {
@@ -179,21 +92,10 @@ final class SnapshotRestoreCommand implements Callable<Integer> {
             ? command.commandLine().getErr()
             : command.commandLine().getOut();
     if (output.isJson()) {
-      Map<String, Object> fields = new LinkedHashMap<>();
-      fields.put("dataDir", restored.dataDir().toString());
-      fields.put("clusterId", Long.toHexString(restored.clusterId()));
-      fields.put("memberId", restored.member().toString());
-      fields.put("members", restored.members());
-      fields.put("savedRevision", restored.savedRevision());
-      fields.put("revision", restored.revision());
-      out.println(Output.json(fields));
+      out.println(Output.json(RestoreOptions.json(restored)));
       return;
     }
-    out.printf(
-        "Created %s for member %s (%s) of the new cluster %s%n",
-        restored.dataDir(), name, restored.member(), Long.toHexString(restored.clusterId()));
-    out.printf(
-        "The revision is %d (%d in the snapshot)%n", restored.revision(), restored.savedRevision());
+    member.print(out, restored, "snapshot");
     if (Program.of(command).isEtcdTool()) {
       out.println(
           "The directory is for Balsa. To go back to etcd, restore with etcd's own etcdutl");

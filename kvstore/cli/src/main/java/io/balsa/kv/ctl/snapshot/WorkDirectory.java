@@ -1,8 +1,8 @@
 package io.balsa.kv.ctl.snapshot;
 
+import io.balsa.kv.ctl.client.Invocation;
 import io.balsa.kv.maintenance.snapshot.SavedState;
 import io.balsa.kv.server.config.JvmHeap;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +34,7 @@ final class WorkDirectory {
                     Optional.ofNullable(file.toAbsolutePath().getParent())
                         .filter(Files::isWritable))
             .orElse(Path.of(System.getProperty("java.io.tmpdir")));
-    Path unpacked = Files.createTempDirectory(parent, file.getFileName() + ".unpacked-");
+    Path unpacked = Invocation.of(command).scratchDirectory(parent);
     try (ThreadRuntime runtime = new ThreadRuntime()) {
       return saved.createState(
           runtime,
@@ -42,8 +42,6 @@ final class WorkDirectory {
           JvmHeap.stateOfTool(),
           new ByteProgress(command.commandLine().getErr(), "verified"),
           () -> reader.apply(unpacked));
-    } finally {
-      FileTree.delete(unpacked);
     }
   }
 }

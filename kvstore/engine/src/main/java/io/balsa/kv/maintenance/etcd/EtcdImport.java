@@ -2,7 +2,7 @@ package io.balsa.kv.maintenance.etcd;
 
 import io.balsa.kv.maintenance.etcd.EtcdDatabase.Compaction;
 import io.balsa.kv.maintenance.etcd.EtcdDatabase.StoredEvent;
-import io.balsa.kv.maintenance.snapshot.SavedState.Progress;
+import io.balsa.kv.maintenance.snapshot.StateSource.Progress;
 import io.balsa.kv.state.StateImporter;
 import java.io.IOException;
 

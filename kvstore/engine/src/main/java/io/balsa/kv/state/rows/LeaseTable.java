@@ -6,6 +6,7 @@ import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreWrites;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,13 +91,26 @@ public final class LeaseTable {
   }
 
   public static void store(BatchOverlay rows, LeaseRecord lease) {
-    byte[] row =
-        ByteBuffer.allocate(3 * Long.BYTES)
-            .putLong(lease.grantedTtlSeconds())
-            .putLong(lease.deadlineMillis())
-            .putLong(lease.grantIndex())
-            .array();
-    rows.put(Tables.lease(lease.id()), row);
+    rows.put(Tables.lease(lease.id()), encode(lease));
+  }
+
+  /** Removes all deadlines, so that the next leader gives each lease its full TTL. */
+  public static void clearDeadlines(OrderedReader rows, StoreWrites writes) {
+    for (LeaseRecord lease : all(rows, ResultMemory.UNLIMITED, 0)) {
+      if (lease.isCheckpointed()) {
+        writes.put(
+            Tables.lease(lease.id()),
+            encode(new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), 0, lease.grantIndex())));
+      }
+    }
+  }
+
+  private static byte[] encode(LeaseRecord lease) {
+    return ByteBuffer.allocate(3 * Long.BYTES)
+        .putLong(lease.grantedTtlSeconds())
+        .putLong(lease.deadlineMillis())
+        .putLong(lease.grantIndex())
+        .array();
   }
 
   /** Returns the lease clock: the time that leaders have recorded as leading, in milliseconds. */

@@ -5,7 +5,7 @@ import io.balsa.kv.maintenance.bbolt.BboltFile;
 import io.balsa.kv.maintenance.etcd.EtcdDatabase;
 import io.balsa.kv.maintenance.etcd.EtcdImport;
 import io.balsa.kv.maintenance.etcd.EtcdSchema;
-import io.balsa.kv.maintenance.snapshot.SavedState.Progress;
+import io.balsa.kv.maintenance.snapshot.StateSource.Progress;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.etcd.WalEntry;

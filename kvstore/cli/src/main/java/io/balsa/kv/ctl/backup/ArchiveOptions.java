@@ -1,0 +1,111 @@
+package io.balsa.kv.ctl.backup;
+
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedRevisions;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.server.config.ArchiveLocation;
+import io.balsa.kv.server.config.JvmHeap;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.TimelineReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** The options that select an archive, as a mixin or a group. What the methods open is closed when the command ends. */
+public final class ArchiveOptions {
+  private static final int DOWNLOADS = 8;
+  private static final long PROGRESS_NANOS = 5_000_000_000L;
+
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "URL",
+      description = "The archive, as in the members' --balsa-backup-url.")
+  private String url = "";
+
+  @Option(
+      names = "--key-file",
+      paramLabel = "FILE",
+      description = "Key of an encrypted archive, as in --balsa-backup-key-file.")
+  private Optional<Path> keyFile = Optional.empty();
+
+  @Option(
+      names = "--timeline",
+      paramLabel = "ID",
+      description = "Use only this timeline: see 'balsactl backup status'.")
+  private Optional<String> timeline = Optional.empty();
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "DIR",
+      description = "Directory for a temporary copy of the database (${DEFAULT-VALUE}).")
+  private Path workDir = Path.of(System.getProperty("java.io.tmpdir"));
+
+  private @Nullable Archive archive;
+  private long reportedNanos = System.nanoTime();
+
+  public Archive open(CommandSpec command) {
+    if (archive == null) {
+      ExecutorService downloads = Executors.newFixedThreadPool(DOWNLOADS);
+      Invocation.of(command).atEnd(downloads::shutdownNow);
+      archive = ArchiveLocation.open(url, keyFile).withReadAhead(downloads);
+    }
+    return archive;
+  }
+
+  /** Returns the timeline of {@code --timeline}, or else the one that was current at the moment. */
+  public TimelineReader timeline(CommandSpec command, Moment moment) throws IOException {
+    if (timeline.isPresent() && !open(command).timelineIds().contains(timeline.get())) {
+      throw new IOException(
+          "the archive has no timeline " + timeline.get() + ": see 'balsactl backup status'");
+    }
+    return timeline.isPresent()
+        ? open(command).read(timeline.get())
+        : ArchivedRevisions.timelineAt(open(command), moment);
+  }
+
+  /** Returns the timeline of {@code --timeline}, or else all, the oldest first. */
+  public List<TimelineReader> timelines(CommandSpec command) throws IOException {
+    List<TimelineReader> all =
+        timeline.isEmpty() ? ArchivedRevisions.timelines(open(command)) : List.of();
+    return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
+  }
+
+  /** Returns a replay into a new temporary state. */
+  public ArchiveReplay replay(CommandSpec command, TimelineReader source) throws IOException {
+    return new ArchiveReplay(source, scratchState(command), position -> {});
+  }
+
+  KvStateMachine scratchState(CommandSpec command) throws IOException {
+    Invocation invocation = Invocation.of(command);
+    KvStateMachine state =
+        KvStateMachine.open(invocation.scratchDirectory(workDir), JvmHeap.stateOfTool());
+    invocation.atEnd(state::close);
+    return state;
+  }
+
+  /** Returns a function that prints the position of a replay every few seconds. */
+  Consumer<LogPoint> progress(CommandSpec command) {
+    return position -> {
+      if (System.nanoTime() - reportedNanos >= PROGRESS_NANOS) {
+        reportedNanos = System.nanoTime();
+        command.commandLine().getErr().println("replayed through " + time(position));
+      }
+    };
+  }
+
+  static String time(LogPoint point) {
+    return Instant.ofEpochMilli(point.timeMillis()).toString();
+  }
+}

@@ -1,0 +1,127 @@
+package io.balsa.kv.ctl.backup;
+
+import io.balsa.kv.backup.ArchivedState;
+import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.ctl.client.Invocation;
+import io.balsa.kv.ctl.client.StopSignal;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.ctl.snapshot.RestoreOptions;
+import io.balsa.kv.server.MemberEnvironment;
+import io.balsa.kv.server.MemberRestorer;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.raft.archive.TimelineReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code balsactl backup restore}. */
+@Command(
+    name = "restore",
+    description = "Creates the data directory of a member of a new cluster from an archive.",
+    footer = {
+      "",
+      """
+      Restores the latest state, unless an option selects a moment. Run it once for each member. \
+      Members that were restored to different states refuse each other; the output names the options \
+      that repeat a state. By default, the revision is raised beyond those of all timelines.\
+      """
+    })
+final class BackupRestoreCommand implements Callable<Integer> {
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      converter = MomentConverter.class,
+      description = "Last time to include: 2026-03-01T14:30:00Z, or 10m for ten minutes ago.")
+  private Optional<Moment> time = Optional.empty();
+
+  @Option(names = "--revision", paramLabel = "N", description = "Last revision to include.")
+  private Optional<Long> revision = Optional.empty();
+
+  @Option(names = "--index", paramLabel = "N", description = "Last log entry to include.")
+  private Optional<Long> index = Optional.empty();
+
+  @Option(names = "--dry-run", description = "Replay into --work-dir, and create no member.")
+  private boolean isDryRun;
+
+  @Mixin private ArchiveOptions archive = new ArchiveOptions();
+  @Mixin private RestoreOptions member = new RestoreOptions();
+  @Mixin private Output output = new Output();
+  @Spec private CommandSpec command = CommandSpec.create();
+
+  @Override
+  public Integer call() throws IOException {
+    Moment moment = moment();
+    MemberRestorer restorer = new MemberRestorer(MemberEnvironment.SYSTEM, Tuning.NONE);
+    MemberRestorer.Options options = member.toOptions(false);
+    Path target = restorer.check(options);
+    TimelineReader timeline = archive.timeline(command, moment);
+    ArchivedState state =
+        new ArchivedState(archive.open(command), timeline, moment, archive.progress(command));
+    Optional<MemberRestorer.Result> restored = Optional.empty();
+    if (isDryRun) {
+      state.replayInto(archive.scratchState(command));
+    } else {
+      Invocation.of(command).atEnd(new StopSignal(Thread.currentThread()::interrupt)::close);
+      restored = Optional.of(restorer.run(state, options));
+    }
+    print(timeline.id(), state.reached(), options.bump(state.defaultBump()), target, restored);
+    return 0;
+  }
+
+  private Moment moment() {
+    if (time.filter(Moment::isRevision).isPresent()) {
+      throw new CtlException(CtlException.INVALID_ARGUMENTS, "--time needs a unit, as in 10m");
+    }
+    List<Moment> given = new ArrayList<>();
+    time.ifPresent(given::add);
+    revision.map(Moment::revision).ifPresent(given::add);
+    index.map(Moment::index).ifPresent(given::add);
+    if (given.size() > 1) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS, "set only one of --time, --revision and --index");
+    }
+    return given.isEmpty() ? Moment.LATEST : given.get(0);
+  }
+
+  private void print(
+      String timeline,
+      ArchivedState.Reached reached,
+      long bump,
+      Path target,
+      Optional<MemberRestorer.Result> restored) {
+    PrintWriter out = command.commandLine().getOut();
+    Checkpoint end = reached.checkpoint();
+    Instant at = Instant.ofEpochMilli(reached.timeMillis());
+    if (output.isJson()) {
+      Map<String, Object> fields = restored.map(RestoreOptions::json).orElseGet(LinkedHashMap::new);
+      fields.put("savedRevision", end.revision());
+      fields.put("time", at.toString());
+      fields.put("timeline", timeline);
+      fields.put("index", end.index());
+      fields.put("bumpRevision", bump);
+      out.println(Output.json(fields));
+      return;
+    }
+    out.printf("Replayed the archive through %s, revision %d%n", at, end.revision());
+    restored.ifPresentOrElse(
+        result -> member.print(out, result, "archive"),
+        () -> out.println("Dry run: " + target + " wasn't created"));
+    out.printf(
+        "For the same state on each member, use --timeline=%s --index=%d --bump-revision=%d%n",
+        timeline, end.index(), bump);
+  }
+}

@@ -1,0 +1,188 @@
+package io.balsa.kv.backup;
+
+import io.balsa.kv.state.KvResult;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.archive.ArchiveCursor;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.Entry;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replays a timeline of the archive into a state machine, and compares the state with each checkpoint on the way. Not
+ * thread-safe. The methods block, and throw an {@link IOException} if an object is missing, damaged or unreachable, or if
+ * the thread is interrupted.
+ */
+public final class ArchiveReplay {
+  private final TimelineReader timeline;
+  private final KvStateMachine state;
+  private final Consumer<LogPoint> progress;
+  private @Nullable ArchiveCursor cursor;
+  private LogPoint position = new LogPoint(0, 0);
+
+  /** The current segment's name, checkpoint, and entries that aren't applied yet. */
+  private String object = "";
+
+  private Optional<Checkpoint> expected = Optional.empty();
+  private List<Entry> pending = List.of();
+
+  /** Observes a replay. During a call, the state is the one directly after the entry. */
+  @FunctionalInterface
+  public interface Listener {
+    /**
+     * @param result empty unless the entry is a command
+     * @param revisionBefore the entry's events are those after this revision in {@link KvStateMachine#events}
+     */
+    void onEntry(Entry entry, Optional<KvResult> result, long revisionBefore) throws IOException;
+  }
+
+  /**
+   * @param state is overwritten; the caller closes it
+   * @param progress receives the position after each snapshot and segment
+   */
+  public ArchiveReplay(TimelineReader timeline, KvStateMachine state, Consumer<LogPoint> progress) {
+    this.timeline = timeline;
+    this.state = state;
+    this.progress = progress;
+  }
+
+  public TimelineReader timeline() {
+    return timeline;
+  }
+
+  public KvStateMachine state() {
+    return state;
+  }
+
+  /** The last applied entry. */
+  public LogPoint position() {
+    return position;
+  }
+
+  public long revision() {
+    return state.events().currentRevision();
+  }
+
+  /**
+   * Replaces the state with that of a moment. Fails if the timeline doesn't reach the moment's index or revision. The
+   * state has a higher revision if one command has created several.
+   */
+  public void restore(Moment moment) throws IOException {
+    LogPoint limit =
+        moment.isRevision()
+            ? LogPoint.ofIndex(
+                ArchivedRevisions.snapshotFor(timeline, moment.revision()).last().index())
+            : new LogPoint(moment.index(), moment.timeMillis());
+    continueAt(timeline.restoreSnapshot(state, limit));
+    advance(moment);
+    if ((moment.isIndex() || moment.isRevision()) && !hasReached(moment)) {
+      throw new IOException("timeline " + timeline.id() + " ends before this moment, at " + this);
+    }
+  }
+
+  /** Replaces the state with one of the timeline's snapshots. */
+  public void restore(ArchivedObject snapshot) throws IOException {
+    continueAt(timeline.restoreSnapshot(state, snapshot));
+  }
+
+  private void continueAt(ArchiveCursor start) {
+    cursor = start;
+    position = start.position();
+    pending = List.of();
+    expected = Optional.empty();
+    progress.accept(position);
+  }
+
+  /** Continues after {@code restore} to the moment or the timeline's current end. May be repeated, also after an error. */
+  public void advance(Moment moment) throws IOException {
+    while (hasEntryThrough(moment)) {
+      boolean mayReachRevision =
+          expected.map(Checkpoint::revision).orElse(Long.MAX_VALUE - 1) >= moment.revision();
+      int count = 1;
+      while (!mayReachRevision && count < pending.size() && includes(moment, pending.get(count))) {
+        count++;
+      }
+      List<KvResult> unused = apply(count);
+    }
+  }
+
+  /** Like {@link #advance(Moment)}, but slower: applies and reports one entry at a time. */
+  public void advance(Moment moment, Listener listener) throws IOException {
+    while (hasEntryThrough(moment)) {
+      Entry entry = pending.get(0);
+      long before = revision();
+      listener.onEntry(entry, apply(1).stream().findFirst(), before);
+    }
+  }
+
+  private boolean hasReached(Moment moment) {
+    return position.index() >= moment.index() || revision() >= moment.revision();
+  }
+
+  private static boolean includes(Moment moment, Entry entry) {
+    return entry.index() <= moment.index() && entry.timeMillis() <= moment.timeMillis();
+  }
+
+  private boolean hasEntryThrough(Moment moment) throws IOException {
+    while (pending.isEmpty()) {
+      finishSegment();
+      if (hasReached(moment)) {
+        return false;
+      }
+      var next = Objects.requireNonNull(cursor, "no snapshot was restored").next();
+      if (next.isEmpty()) {
+        return false;
+      }
+      object = next.get().name();
+      expected = ArchivedRevisions.decode(next.get().checkpoint());
+      pending = next.get().entries();
+    }
+    return !hasReached(moment) && includes(moment, pending.get(0));
+  }
+
+  private List<KvResult> apply(int count) {
+    Entry last = pending.get(count - 1);
+    List<Entry> commands =
+        pending.stream().limit(count).filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
+    List<KvResult> results = state.applyAll(commands, last.id());
+    pending = pending.subList(count, pending.size());
+    position = new LogPoint(last.index(), last.timeMillis());
+    return results;
+  }
+
+  private void finishSegment() throws IOException {
+    if (expected.isPresent() && !expected.get().equals(Checkpoint.of(state))) {
+      throw new IOException(
+          "the replayed state differs from the cluster's state in "
+              + object
+              + ", at "
+              + this
+              + ". Use the version of Balsa that wrote the archive, or an earlier moment");
+    }
+    do {
+      if (Thread.interrupted()) {
+        throw new InterruptedIOException("the replay was interrupted");
+      }
+    } while (state.compactStep());
+    progress.accept(position);
+  }
+
+  /** Describes the position for operators. */
+  @Override
+  public String toString() {
+    return Instant.ofEpochMilli(position.timeMillis())
+        + " (revision "
+        + revision()
+        + ", index "
+        + position.index()
+        + ")";
+  }
+}

@@ -1,0 +1,285 @@
+package io.balsa.kv.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.ObjectArrays;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedRevisions;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.LeaseDeadlines;
+import io.balsa.kv.proto.command.LeaseExpire;
+import io.balsa.kv.proto.command.SeenLease;
+import io.balsa.kv.server.KvServer;
+import io.balsa.kv.server.TestClusters;
+import io.balsa.kv.server.config.ArchiveLocation;
+import io.balsa.kv.server.config.Flags;
+import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.config.Tuning;
+import io.balsa.kv.server.directory.DataDirectory;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.EntryId;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Each test has a copy of one archive, with snapshots at its start and its end. Revisions 2 and 3 put leased keys, which
+ * then get deadlines. One command expires them as revisions 4 and 5. Revision 6 is the last.
+ */
+@Timeout(60)
+final class BackupCommandTest {
+  private static final Tuning EAGER =
+      new Tuning() {
+        @Override
+        public ArchiverConfig archiver(ArchiverConfig usual) {
+          return new ArchiverConfig(
+              Duration.ofMillis(10),
+              Duration.ofMillis(1),
+              1,
+              usual.retention(),
+              usual.bufferBytes());
+        }
+      };
+
+  @TempDir private static Path original;
+  private static long deadlineIndex;
+
+  @TempDir private Path dir;
+
+  @BeforeAll
+  static void archiveHistory(@TempDir Path data) throws IOException {
+    try (Cluster cluster = TestClusters.stopped(data, 1);
+        KvServer server = start(cluster, original)) {
+      awaitSnapshot(cluster, original, 1);
+      List<SeenLease> leases = new ArrayList<>();
+      for (long id = 1; id <= 2; id++) {
+        EntryId grant =
+            commit(
+                server,
+                KvCommand.newBuilder()
+                    .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600)));
+        leases.add(
+            SeenLease.newBuilder()
+                .setId(id)
+                .setGrantIndex(grant.index())
+                .setDeadlineMillis(100_000)
+                .build());
+        commit(server, put(id));
+      }
+      long term = server.node().status().term();
+      deadlineIndex =
+          commit(
+                  server,
+                  KvCommand.newBuilder()
+                      .setLeaseCheckpoint(
+                          LeaseDeadlines.newBuilder().setTerm(term).addAllLeases(leases)))
+              .index();
+      commit(
+          server,
+          KvCommand.newBuilder()
+              .setLeaseExpire(LeaseExpire.newBuilder().setTerm(term).addAllLeases(leases)));
+      commit(server, put(0));
+      // A snapshot is only due after a further entry.
+      cluster.await(
+          () -> {
+            commit(server, KvCommand.newBuilder().setLeaseExpire(LeaseExpire.getDefaultInstance()));
+            return snapshotRevision(original) == 6;
+          });
+    }
+    List<ArchivedObject> snapshots = timeline(original).snapshots();
+    for (ArchivedObject snapshot : snapshots.subList(1, snapshots.size() - 1)) {
+      Files.delete(original.resolve(snapshot.name()));
+    }
+  }
+
+  @BeforeEach
+  void copyArchive() throws IOException {
+    Files.createDirectory(dir.resolve("work"));
+    try (Stream<Path> files = Files.walk(original)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, archive().resolve(original.relativize(file)));
+      }
+    }
+  }
+
+  @Test
+  void onlyEqualStatesShareClusterId() {
+    JsonObject first = restore("a", "--revision=3");
+    assertThat(first.get("savedRevision").getAsLong()).isEqualTo(3);
+    assertThat(restore("b", "--index=" + first.get("index")).get("clusterId"))
+        .isEqualTo(first.get("clusterId"));
+
+    JsonObject later = restore("c", "--index=" + deadlineIndex);
+    assertThat(later.get("revision")).isEqualTo(first.get("revision"));
+    assertThat(later.get("clusterId")).isNotEqualTo(first.get("clusterId"));
+  }
+
+  @Test
+  void leasesLoseTheirDeadlines() {
+    restore("a", "--index=" + deadlineIndex);
+    try (KvStateMachine state =
+        KvStateMachine.open(
+            DataDirectory.filesIn(dir.resolve("a")).resolve("state"), KvStateConfig.DEFAULT)) {
+      assertThat(state.leases().all()).hasSize(2).noneMatch(lease -> lease.isCheckpointed());
+    }
+  }
+
+  @Test
+  void timeIncludesItsMillisecond() {
+    Instant time =
+        Instant.parse(restore("a", "--dry-run", "--revision=6").get("time").getAsString());
+    assertThat(restore("a", "--dry-run", "--time=" + time).get("savedRevision").getAsLong())
+        .isEqualTo(6);
+    assertThat(
+            restore("a", "--dry-run", "--time=" + time.minusMillis(1))
+                .get("savedRevision")
+                .getAsLong())
+        .isLessThan(6);
+    assertThat(dir.resolve("a")).doesNotExist();
+    assertThat(dir.resolve("work")).isEmptyDirectory();
+  }
+
+  @Test
+  void impossibleMomentsAreRefused() {
+    String target = "--data-dir=" + dir.resolve("work/a");
+    Ctl.expectFailure(
+        "--revision=5 for the state after", backup("restore", target, "--revision=4"));
+    Ctl.expectFailure("ends before this moment", backup("restore", target, "--revision=7"));
+    Ctl.expectFailure("oldest snapshot", backup("restore", target, "--time=24h"));
+    Ctl.expectFailure("has no timeline", backup("restore", target, "--timeline=?"));
+    assertThat(dir.resolve("work")).isEmptyDirectory();
+  }
+
+  @Test
+  void secondRestoreExceedsAbandonedTimeline() {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("second"), 1)) {
+      ClusterMember member = cluster.member(0);
+      restore(
+          member.dataDir().toString(),
+          "--name=" + member.name(),
+          "--initial-advertise-peer-urls=" + member.peerUrl());
+      KvServer server = start(cluster, archive());
+      try (server) {
+        awaitSnapshot(cluster, archive(), 1_000_000_006);
+      }
+    }
+    assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
+    assertThat(column(Ctl.expectSuccess(backup("status")), "lastRevision"))
+        .containsExactly("6", "1000000006");
+  }
+
+  @Test
+  void verifyNamesDamageThatLatestRestoreSkips() throws IOException {
+    assertThat(column(Ctl.expectSuccess(backup("verify")), "result")).containsExactly("ok", "ok");
+    String segment = timeline(archive()).segments(deadlineIndex).get(0).name();
+    Files.writeString(archive().resolve(segment), "damaged");
+
+    Ctl verified = Ctl.run(backup("verify"));
+    assertThat(verified.exitCode()).isEqualTo(1);
+    assertThat(column(verified, "result").get(0)).contains(segment, "can be restored");
+    assertThat(restore("a").get("savedRevision").getAsLong()).isEqualTo(6);
+  }
+
+  @Test
+  void replayNoticesDivergedState() throws IOException {
+    try (KvStateMachine state = KvStateMachine.open(dir.resolve("a"), KvStateConfig.DEFAULT)) {
+      TimelineReader timeline = timeline(archive());
+      ArchiveReplay replay = new ArchiveReplay(timeline, state, position -> {});
+      replay.restore(Moment.index(deadlineIndex));
+      // Another state with an earlier index stands for a replay that has skipped commands.
+      timeline.restoreSnapshot(state, timeline.snapshots().get(0));
+      assertThatThrownBy(() -> replay.advance(Moment.LATEST))
+          .hasMessageContaining("differs from the cluster's state in log/");
+    }
+  }
+
+  private Path archive() {
+    return dir.resolve("archive");
+  }
+
+  private String[] backup(String command, String... options) {
+    return Stream.concat(
+            Stream.of(
+                "backup",
+                command,
+                "--from=" + archive().toUri(),
+                "--work-dir=" + dir.resolve("work"),
+                "--write-out=json"),
+            Stream.of(options))
+        .toArray(String[]::new);
+  }
+
+  private JsonObject restore(String target, String... options) {
+    return Ctl.expectSuccess(
+            ObjectArrays.concat(backup("restore", options), "--data-dir=" + dir.resolve(target)))
+        .json();
+  }
+
+  private static List<String> column(Ctl result, String name) {
+    return JsonParser.parseString(result.out()).getAsJsonArray().asList().stream()
+        .map(row -> row.getAsJsonObject().get(name).getAsString())
+        .toList();
+  }
+
+  private static KvServer start(Cluster cluster, Path archive) {
+    List<String> flags = cluster.member(0).command("--balsa-backup-url=" + archive.toUri());
+    return KvServer.start(
+        ServerConfig.of(Flags.parse(flags, new TreeMap<>()), Disk.ofSystem(), EAGER));
+  }
+
+  private static KvCommand.Builder put(long lease) {
+    return KvCommand.newBuilder()
+        .setPut(
+            PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key" + lease)).setLease(lease));
+  }
+
+  private static EntryId commit(KvServer server, KvCommand.Builder command) {
+    return ((Outcome.Committed<?>) server.node().propose(CommandCodec.encode(command)).join()).id();
+  }
+
+  private static TimelineReader timeline(Path archive) throws IOException {
+    return ArchiveLocation.open(archive.toUri().toString(), Optional.empty()).readLatest();
+  }
+
+  private static void awaitSnapshot(Cluster cluster, Path archive, long revision) {
+    cluster.await(() -> snapshotRevision(archive) == revision);
+  }
+
+  private static long snapshotRevision(Path archive) {
+    try {
+      TimelineReader timeline = timeline(archive);
+      List<ArchivedObject> all = timeline.snapshots();
+      return all.isEmpty() ? 0 : ArchivedRevisions.of(timeline, all.get(all.size() - 1)).orElse(0L);
+    } catch (IOException e) {
+      return 0; // The archive is still empty.
+    }
+  }
+}
