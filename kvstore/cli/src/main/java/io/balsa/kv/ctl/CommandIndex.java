@@ -3,6 +3,7 @@ package io.balsa.kv.ctl;
 import io.balsa.kv.ctl.access.AuthCommand;
 import io.balsa.kv.ctl.access.RoleCommand;
 import io.balsa.kv.ctl.access.UserCommand;
+import io.balsa.kv.ctl.audit.AuditCommand;
 import io.balsa.kv.ctl.backup.BackupCommand;
 import io.balsa.kv.ctl.client.Program;
 import io.balsa.kv.ctl.cluster.AlarmCommand;
@@ -49,6 +50,7 @@ final class CommandIndex {
           "compaction",
           "diff",
           "tree",
+          "audit",
           "lease",
           "lock",
           "elect",
@@ -132,6 +134,7 @@ final class CommandIndex {
       case "role" -> RoleCommand.class;
       case "auth" -> AuthCommand.class;
       case "check" -> CheckCommand.class;
+      case "audit" -> AuditCommand.class;
       case "make-mirror" -> MakeMirrorCommand.class;
       case "migrate" ->
           program == Program.ETCDUTL ? StorageFormatCommand.class : MigrateCommand.class;

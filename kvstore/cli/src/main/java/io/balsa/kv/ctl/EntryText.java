@@ -2,6 +2,7 @@ package io.balsa.kv.ctl;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.Stamp;
 import io.balsa.kv.model.UnknownCommandException;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -47,7 +48,8 @@ record EntryText(String type, String details) {
       return new EntryText("command", "unknown: " + e.getMessage());
     }
     String type = command.getBodyCase().name().toLowerCase(Locale.ROOT);
-    String caller = command.hasCaller() ? " (by " + command.getCaller().getUser() + ")" : "";
+    ByteString user = ByteString.copyFromUtf8(Stamp.userOf(command));
+    String caller = user.isEmpty() ? "" : " (by " + key(user) + ")";
     return new EntryText(type, details(command) + caller);
   }
 

@@ -1,0 +1,151 @@
+package io.balsa.kv.ctl.audit;
+
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.ctl.backup.ArchiveOptions;
+import io.balsa.kv.ctl.backup.MomentConverter;
+import io.balsa.kv.ctl.output.ByteText;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.Output;
+import io.balsa.kv.model.KeyRange;
+import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Membership;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code balsactl audit}. */
+@Command(
+    name = "audit",
+    description = "Lists who changed which keys, users, roles and members, from the archive.")
+public final class AuditCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec = CommandSpec.create();
+  @Mixin private ArchiveOptions archive = new ArchiveOptions();
+  @Mixin private Output output = new Output();
+
+  @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys with this prefix.")
+  private Optional<String> prefix = Optional.empty();
+
+  @Option(names = "--by", paramLabel = "NAME", description = "Only this user or certificate.")
+  private Optional<String> by = Optional.empty();
+
+  @Option(
+      names = "--since",
+      paramLabel = "TIME",
+      converter = MomentConverter.class,
+      description = "Earliest time, such as 2026-03-01T14:30:00Z, or an age, such as 10m.")
+  private Moment since = Moment.time(0);
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      converter = MomentConverter.class,
+      description = "Latest time, or an age.")
+  private Moment until = Moment.LATEST;
+
+  @Option(names = "--values", description = "Also print values and password hashes.")
+  private boolean withValues;
+
+  private boolean hasGaps;
+
+  @Override
+  public Integer call() throws IOException {
+    if (since.isRevision() || until.isRevision() || since.timeMillis() > until.timeMillis()) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS,
+          "--since and --until must be times or ages, such as 10m, and --since must be the earlier one");
+    }
+    List<TimelineReader> timelines = archive.timelines(spec);
+    if (!output.isJson()) {
+      print(Change.HEADER);
+    }
+    for (TimelineReader timeline : timelines) {
+      list(timeline);
+    }
+    if (hasGaps) {
+      throw new CtlException("the list is incomplete, because the archive has gaps");
+    }
+    return 0;
+  }
+
+  /** Starts at the last snapshot before {@link #since}, and continues after each gap with the next snapshot. */
+  private void list(TimelineReader timeline) throws IOException {
+    List<ArchivedObject> snapshots = timeline.snapshots();
+    LogPoint recorded = timeline.head().end();
+    LogPoint end =
+        timeline.segments(recorded.index()).stream()
+            .map(ArchivedObject::last)
+            .reduce(recorded, (earlier, later) -> later);
+    String start = Change.time((snapshots.isEmpty() ? end : snapshots.get(0).last()).timeMillis());
+    note(
+        "timeline %s is archived from %s to %s"
+            .formatted(timeline.id(), start, Change.time(end.timeMillis())));
+    if (end.timeMillis() < since.timeMillis()) {
+      return;
+    }
+    hasGaps |= snapshots.isEmpty() && end.index() > 0;
+    Optional<ArchivedObject> next =
+        snapshots.stream()
+            .reduce((best, later) -> later.last().timeMillis() < since.timeMillis() ? later : best);
+    ArchiveReplay replay = archive.replay(spec, timeline);
+    while (next.isPresent() && next.get().last().timeMillis() <= until.timeMillis()) {
+      ArchivedObject snapshot = next.get();
+      try {
+        replay.restore(snapshot);
+        Membership members = timeline.meta(snapshot).membership().membership();
+        replay.advance(until, new EntryEffects(replay.state(), members, keys(), this::select));
+        return;
+      } catch (ArchiveException gap) {
+        hasGaps = true;
+        LogPoint last =
+            replay.position().index() > snapshot.last().index()
+                ? replay.position()
+                : snapshot.last();
+        next = snapshots.stream().filter(later -> later.last().index() > last.index()).findFirst();
+        String resumed = Change.time(next.map(ArchivedObject::last).orElse(end).timeMillis());
+        note(
+            "gap: changes from %s to %s are unknown: %s"
+                .formatted(Change.time(last.timeMillis()), resumed, gap.getMessage()));
+      }
+    }
+  }
+
+  private Optional<KeyRange> keys() {
+    return prefix.map(text -> KeyRange.prefix(Bytes.wrap(ByteText.encode(text).toByteArray())));
+  }
+
+  private Optional<Consumer<Change>> select(long timeMillis, String user) {
+    if (timeMillis < since.timeMillis() || !by.orElse(user).equals(user)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        change -> {
+          Change shown = withValues ? change : change.withoutSecrets();
+          print(output.isJson() ? shown.json(timeMillis, user) : shown.row(timeMillis, user));
+        });
+  }
+
+  private void print(String line) {
+    PrintWriter out = spec.commandLine().getOut();
+    out.println(line);
+    if (out.checkError()) {
+      throw new CtlException("the list is incomplete, because the output is closed or full");
+    }
+  }
+
+  private void note(String line) {
+    spec.commandLine().getErr().println(line);
+  }
+}
