@@ -1,5 +1,6 @@
 package io.balsa.examples.bench;
 
+import io.balsa.examples.bench.backup.BackupCommand;
 import io.balsa.examples.bench.failover.FailoverCommand;
 import io.balsa.examples.bench.fresh.FreshCommand;
 import io.balsa.examples.bench.kubernetes.KubernetesCommand;
@@ -36,6 +37,7 @@ import picocli.CommandLine.HelpCommand;
       FailoverCommand.class,
       RecoveryCommand.class,
       RestoreCommand.class,
+      BackupCommand.class,
       MicroCommand.class,
       PublishCommand.class,
       HelpCommand.class

@@ -21,7 +21,17 @@ class BenchProcessIT {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"log", "raft", "kv", "fresh", "kubernetes", "failover", "recovery", "micro"})
+      strings = {
+        "log",
+        "raft",
+        "kv",
+        "fresh",
+        "kubernetes",
+        "failover",
+        "recovery",
+        "backup",
+        "micro"
+      })
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 
@@ -84,6 +94,13 @@ class BenchProcessIT {
             line ->
                 QuickBench.positive(line, "readyMillis")
                     && QuickBench.positive(line, "emptyMillis"));
+  }
+
+  @Test
+  void backupRestoresKilledClusterWithEqualHash() throws IOException {
+    List<JsonObject> lines = QuickBench.run(temporary, "backup", "--only=crash", "--directory");
+
+    assertThat(lines).hasSize(1).allMatch(line -> line.get("revision").getAsLong() > 1);
   }
 
   @Test

@@ -17,11 +17,7 @@ public final class PeakLoad {
     List<Row> rows = new ArrayList<>();
     try (Connections connections = subject.connect(CONNECTIONS)) {
       for (String name : List.of("range", "put")) {
-        Workload workload =
-            Catalogue.all().stream()
-                .filter(each -> each.name().equals(name) && each.clients() == CLIENTS)
-                .findFirst()
-                .orElseThrow();
+        Workload workload = workload(name);
         if (!warmUp.isZero()) {
           var unused =
               workload.run(
@@ -35,5 +31,19 @@ public final class PeakLoad {
       }
     }
     return rows;
+  }
+
+  /** Measures only puts, without a warm-up. */
+  public static Row puts(Subject subject, Duration measured) {
+    try (Connections connections = subject.connect(CONNECTIONS)) {
+      return workload("put").run(subject, connections, new Span(Duration.ZERO, measured, () -> {}));
+    }
+  }
+
+  private static Workload workload(String name) {
+    return Catalogue.all().stream()
+        .filter(each -> each.name().equals(name) && each.clients() == CLIENTS)
+        .findFirst()
+        .orElseThrow();
   }
 }

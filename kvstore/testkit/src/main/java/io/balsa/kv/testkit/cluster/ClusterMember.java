@@ -150,7 +150,7 @@ public final class ClusterMember {
   }
 
   /** Returns the flags that both the server and {@code snapshot restore} need. */
-  List<String> identityFlags() {
+  public List<String> identityFlags() {
     return List.of(
         "--name=" + name,
         "--data-dir=" + dataDir(),
