@@ -134,14 +134,14 @@ public final class BackupFeature implements Feature {
     return status.build();
   }
 
-  /** A member that is still the leader has no successor, so it uploads its last writes itself. */
+  /** Waits for the upload of the writes that this member has committed as the leader. */
   @Override
   public void close() {
     Archiver running = archiver;
     archiver = null;
     try (running) {
       if (running != null
-          && isResponsible()
+          && !member.state().alarms().isStandby()
           && !member.runtime().await(running.flush(), LAST_UPLOAD_TIMEOUT)) {
         log.warn(
             "archive: stopping before the last writes are archived; the next leader continues");

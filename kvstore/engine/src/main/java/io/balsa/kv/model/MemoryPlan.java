@@ -72,9 +72,9 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
     return heapBytes - IDLE_BYTES - snapshotBytes(heapBytes) - archive - commands * commandBytes;
   }
 
-  /** The buffer, as much for objects that are being encoded, and one command that exceeds them. */
+  /** The buffer, as much for encoding objects and for the index of the longer log, and one large command. */
   private static long archiveBytes(long heapBytes, int commandBytes) {
-    return 2L * archiveBufferBytes(heapBytes) + commandBytes;
+    return 3L * archiveBufferBytes(heapBytes) + commandBytes;
   }
 
   private long archiveBytes() {
@@ -82,7 +82,12 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
   }
 
   private static int archiveBufferBytes(long heapBytes) {
-    return (int) Math.min(16 * MIB, heapBytes / 32);
+    return (int) Math.min(16 * MIB, heapBytes / 48);
+  }
+
+  /** The log that stays on disk, so that a new leader can continue the archive. Each entry takes 8 bytes of heap. */
+  public long archiveLogBytes() {
+    return hasArchive ? 8L * archiveBufferBytes() : 0;
   }
 
   /** The heap for entries that wait for the archive. */

@@ -2,10 +2,12 @@ package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.backup.Checkpoint;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.embedded.EmbeddedStore;
 import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.admin.BackupStatus;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
 import io.balsa.kv.server.config.ArchiveLocation;
@@ -20,6 +22,7 @@ import io.balsa.raft.archive.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -38,12 +41,41 @@ final class ArchivingTest {
         EmbeddedStore.builder().flags(flag(), "--balsa-backup-key-file=" + key).start()) {
       revision = store.client().put("key", "value").join();
     }
+    assertArchived(revision, Optional.of(key));
+  }
+
+  @Test
+  void stoppedClusterHasArchivedItsLastWrite() throws IOException {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("cluster"), 2)) {
+      // The successor archives nothing, like one that stops at the same time.
+      ClusterMember leader = cluster.member(0);
+      leader.addFlags(List.of(flag()));
+      cluster.startAll();
+      while (!cluster.awaitLeader().equals(leader)) {
+        cluster.member(1).server().node().transferLeadership().exceptionally(e -> null).join();
+      }
+      cluster.await(() -> Files.exists(dir.resolve("archive/snapshots")));
+      long revision = 0;
+      for (int i = 0; i < 10; i++) {
+        revision =
+            leader
+                .client()
+                .kv()
+                .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build())
+                .getHeader()
+                .getRevision();
+      }
+      leader.stop();
+      assertArchived(revision, Optional.empty());
+      assertThat(leader.config().raft().keepBytes()).isPositive();
+      assertThat(leader.config("--snapshot-catchup-entries=9").raft().keepBytes()).isZero();
+    }
+  }
+
+  private void assertArchived(long revision, Optional<Path> key) throws IOException {
     try (KvStateMachine state =
         KvStateMachine.open(dir.resolve("state"), KvStateConfig.of(MemoryPlan.DEFAULT, -1))) {
-      var unused =
-          ArchiveLocation.open(url(), Optional.of(key))
-              .readLatest()
-              .restore(state, LogPoint.LATEST);
+      var unused = ArchiveLocation.open(url(), key).readLatest().restore(state, LogPoint.LATEST);
       assertThat(Checkpoint.of(state).revision()).isEqualTo(revision);
     }
   }

@@ -351,6 +351,7 @@ final class GroupApplier<R> {
       return;
     }
     for (Entry entry : batch) {
+      compaction.onApplied(entry);
       if (entry.kind() == Entry.Kind.MEMBERSHIP) {
         Failpoints.at(RaftFailpoint.MEMBERSHIP_BEFORE_APPLIED);
         membership = new MembershipEntry(entry.id(), Membership.decode(entry.payload()));

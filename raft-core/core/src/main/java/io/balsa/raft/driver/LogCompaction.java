@@ -2,6 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -42,6 +43,13 @@ final class LogCompaction {
   /** The applied index at the last snapshot or flush. Accessed only on the apply thread. */
   private long lastSnapshotIndex;
 
+  // The entries since the last snapshot or flush. Accessed only on the apply thread.
+  private long recentEntries;
+  private long recentBytes;
+
+  /** The number of entries that the next compaction keeps for {@code keepBytes}. */
+  private volatile long entriesInKeepBytes;
+
   LogCompaction(GroupContext<?> context, long lastSnapshotIndex) {
     this.group = context.group();
     this.stateMachine = context.stateMachine();
@@ -52,6 +60,11 @@ final class LogCompaction {
     this.failStop = context.failStop();
     this.inbox = context.inbox();
     this.lastSnapshotIndex = lastSnapshotIndex;
+  }
+
+  void onApplied(Entry entry) {
+    recentEntries++;
+    recentBytes += entry.sizeBytes();
   }
 
   boolean isDue(long appliedIndex) {
@@ -79,15 +92,23 @@ final class LogCompaction {
     Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_TAKEN);
     if (stateMachine instanceof DurableStateMachine<?> durable) {
       if (flushing.compareAndSet(false, true)) {
-        lastSnapshotIndex = meta.index();
-        requests.onStarted();
+        onStarted(meta);
         executors.snapshot(() -> flush(durable, meta.index(), new StorageRetry()));
       }
     } else if (snapshots.tryReserve()) {
-      lastSnapshotIndex = meta.index();
-      requests.onStarted();
+      onStarted(meta);
       Snapshot captured = stateMachine.capture();
       executors.snapshot(() -> write(meta, captured));
+    }
+  }
+
+  private void onStarted(SnapshotMeta meta) {
+    lastSnapshotIndex = meta.index();
+    requests.onStarted();
+    if (recentEntries > 0) {
+      entriesInKeepBytes = host.config().keepBytes() / (recentBytes / recentEntries);
+      recentEntries = 0;
+      recentBytes = 0;
     }
   }
 
@@ -140,7 +161,8 @@ final class LogCompaction {
 
   private void onDurable(long index, long startNanos) {
     Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_TAKEN);
-    inbox.accept(new Input.SnapshotTaken(index, Math.max(0, index - host.config().keepEntries())));
+    long kept = Math.max(host.config().keepEntries(), entriesInKeepBytes);
+    inbox.accept(new Input.SnapshotTaken(index, Math.max(0, index - kept)));
     long nanos = host.now() - startNanos;
     metrics.report(to -> to.onSnapshotTaken(nanos));
     requests.onDurable(index);

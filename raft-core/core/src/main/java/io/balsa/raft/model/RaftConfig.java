@@ -50,6 +50,7 @@ public final class RaftConfig {
   private final int unappliedEntriesMax;
   private final long snapshotEveryEntries;
   private final long keepEntries;
+  private final long keepBytes;
   private final int snapshotChunkBytes;
   private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
@@ -74,6 +75,7 @@ public final class RaftConfig {
     unappliedEntriesMax = builder.unappliedEntriesMax;
     snapshotEveryEntries = builder.snapshotEveryEntries;
     keepEntries = builder.keepEntries;
+    keepBytes = builder.keepBytes;
     snapshotChunkBytes = builder.snapshotChunkBytes;
     inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
@@ -159,6 +161,10 @@ public final class RaftConfig {
     return keepEntries;
   }
 
+  public long keepBytes() {
+    return keepBytes;
+  }
+
   public int snapshotChunkBytes() {
     return snapshotChunkBytes;
   }
@@ -202,6 +208,7 @@ public final class RaftConfig {
         .add("unappliedEntriesMax=" + unappliedEntriesMax)
         .add("snapshotEveryEntries=" + snapshotEveryEntries)
         .add("keepEntries=" + keepEntries)
+        .add("keepBytes=" + keepBytes)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
         .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
@@ -232,6 +239,7 @@ public final class RaftConfig {
     private int unappliedEntriesMax = 50_000;
     private long snapshotEveryEntries = 10_000;
     private long keepEntries = 5_000;
+    private long keepBytes;
     private int snapshotChunkBytes = 256 * KIB;
     private int inflightChunksMax = 4;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
@@ -363,6 +371,12 @@ public final class RaftConfig {
       return this;
     }
 
+    /** Keeps more than {@link #keepEntries}: as many as have this size, judging by the latest entries. Default: 0. */
+    public Builder keepBytes(long value) {
+      keepBytes = value;
+      return this;
+    }
+
     /** The size of the chunks in which a snapshot is sent. Default: 256 KiB. */
     public Builder snapshotChunkBytes(int value) {
       snapshotChunkBytes = value;
@@ -448,6 +462,7 @@ public final class RaftConfig {
               + electionTimeout
               + ")");
       require(keepEntries >= 0, "keepEntries must be 0 or more, but was " + keepEntries);
+      require(keepBytes >= 0, "keepBytes must be 0 or more, but was " + keepBytes);
       atLeastOneCommand(uncommittedBytesMax, "uncommittedBytesMax");
       atLeastOneCommand(inboxBytesMax, "inboxBytesMax");
       atLeastOneCommand(entryCacheBytesMax, "entryCacheBytesMax");

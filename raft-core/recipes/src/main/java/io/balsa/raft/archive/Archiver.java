@@ -21,11 +21,13 @@ import org.slf4j.LoggerFactory;
  * Uploads a group's snapshots and committed entries while its node leads. Start one on each node. Thread-safe.
  *
  * <p>The archiver never delays the group or the compaction of its log. If the log has lost entries that the archive
- * lacks, the archive continues with a new snapshot. Failures are logged, shown by {@link #status}, and retried.
+ * lacks, the archive continues with a new snapshot; {@code RaftConfig.keepBytes} makes that rare.
+ * Failures are logged, shown by {@link #status}, and retried.
  */
 public final class Archiver implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(Archiver.class);
   private static final LogPoint NOTHING = new LogPoint(0, 0);
+  private static final int UPLOADS_PER_HANDOVER = 5;
 
   final RaftNode<?> node;
   final StateMachine<?> machine;
@@ -45,6 +47,8 @@ public final class Archiver implements AutoCloseable {
   private LogPoint restorable = NOTHING;
   private long sampledIndex;
   private long sampledNanos;
+  private long handoverIndex = -1;
+  private long handoverEndNanos;
   private long uploadedBytes;
   private long failures;
   private boolean isClosed;
@@ -124,8 +128,8 @@ public final class Archiver implements AutoCloseable {
 
   /**
    * Uploads without delay. The future completes when the node's current state or a later one is restorable, so it
-   * waits while the store is down. It fails with an {@link IllegalStateException} if this node doesn't lead, or is closed.
-   * Its continuations must not block.
+   * waits while the store is down. It fails with an {@link IllegalStateException} once this node neither leads nor
+   * has entries of its leadership to upload, or is closed. Its continuations must not block.
    */
   public synchronized CompletableFuture<Void> flush() {
     var result =
@@ -146,9 +150,7 @@ public final class Archiver implements AutoCloseable {
 
   private synchronized void supervise() {
     NodeStatus now = node.status();
-    // A leader that has lost its quorum still uploads the entries that it has acknowledged.
-    boolean isResponsible =
-        !isClosed && (now.isLeader() || (session != null && now.leader().isEmpty()));
+    boolean isResponsible = !isClosed && isResponsible(now);
     Optional<Timeline> wanted = isResponsible ? timeline.get() : Optional.empty();
     if (session != null && !wanted.equals(Optional.of(session.timeline))) {
       session.stop();
@@ -174,8 +176,25 @@ public final class Archiver implements AutoCloseable {
     }
   }
 
+  /** A former leader still uploads the entries that it has acknowledged, because its successor may stop, too. */
+  private boolean isResponsible(NodeStatus now) {
+    long nanos = node.runtime().nanoTime();
+    if (now.isLeader() || now.leader().isEmpty()) {
+      handoverIndex = -1;
+      return now.isLeader() || session != null;
+    } else if (handoverIndex < 0) {
+      handoverIndex = now.commitIndex();
+      handoverEndNanos = nanos + UPLOADS_PER_HANDOVER * config.uploadInterval().toNanos();
+    }
+    return session != null && restorable.index() < handoverIndex && nanos < handoverEndNanos;
+  }
+
+  synchronized boolean hasSuccessor() {
+    return handoverIndex >= 0;
+  }
+
   synchronized boolean isFlushRequested() {
-    return !flushes.isEmpty();
+    return !flushes.isEmpty() || hasSuccessor();
   }
 
   synchronized void onUploaded(int bytes) {

@@ -7,7 +7,8 @@ import java.time.Duration;
  * The settings of an {@link Archiver}. All must be positive.
  *
  * @param uploadInterval how long an applied entry waits for its upload at most, while the store keeps up
- * @param snapshotInterval the time span of the entries after which a new snapshot is uploaded
+ * @param snapshotInterval the time span of the entries after which a new snapshot is uploaded. A large state waits one
+ *     interval for each 16th of {@code snapshotLogBytes} in its size, and 24 at most
  * @param snapshotLogBytes the size of the entries after which a new snapshot is uploaded, unless the last one is larger
  * @param retention how long each moment remains restorable at least
  * @param bufferBytes the memory for entries that wait for the store. An object has about an eighth of this size
@@ -18,7 +19,7 @@ public record ArchiverConfig(
     long snapshotLogBytes,
     Duration retention,
     int bufferBytes) {
-  /** Uploads each second, takes a snapshot after an hour or 256 MiB, retains 7 days, and buffers 16 MiB. */
+  /** Uploads each second, takes a snapshot after 1 to 24 hours or 256 MiB, retains 7 days, and buffers 16 MiB. */
   public static final ArchiverConfig DEFAULT =
       new ArchiverConfig(
           Duration.ofSeconds(1), Duration.ofHours(1), 256 << 20, Duration.ofDays(7), 16 << 20);

@@ -69,7 +69,9 @@ final class LogUploader {
       return CompletableFuture.completedFuture(head);
     }
     Position end = new Position(head.get().endTerm(), head.get().end());
-    return node.readBarrier()
+    // The barrier needs a quorum, which the last node of a stopping group lacks.
+    boolean isApplied = end.index() <= node.status().appliedIndex();
+    return (isApplied ? CompletableFuture.completedFuture(end.index()) : node.readBarrier())
         .thenCompose(applied -> read(Math.min(applied, end.index())))
         .thenApply(
             log -> {
@@ -79,7 +81,7 @@ final class LogUploader {
                       : !Position.of(log.get(0)).equals(end);
               if (isOtherLog) {
                 String problem =
-                    "describes another log: a new or restored cluster needs a new timeline";
+                    "describes another log: a new or restored cluster needs a new timeline or an empty location";
                 throw new CompletionException(
                     new ArchiveException(session.reader.names.head(), problem));
               }
@@ -171,7 +173,7 @@ final class LogUploader {
 
   /** Continues after the current state, as soon as the store has accepted all earlier entries. */
   private void skipToState() {
-    if (!queue.isEmpty()) {
+    if (!queue.isEmpty() || session.archiver.hasSuccessor()) { // whose log may be longer
       pause(this::skipToState);
       return;
     }

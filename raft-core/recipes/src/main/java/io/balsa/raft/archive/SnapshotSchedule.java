@@ -84,12 +84,16 @@ final class SnapshotSchedule {
     update();
     if (!isDeleting) {
       isDeleting = true;
-      session.then(
-          "delete expired objects",
-          session.blocking(this::deleteExpired),
-          cutoff -> isDeleting = false,
-          () -> isDeleting = false);
+      delete();
     }
+  }
+
+  private void delete() {
+    session.then(
+        "delete expired objects",
+        session.blocking(this::deleteExpired),
+        cutoff -> isDeleting = false,
+        () -> session.later(config.uploadInterval().multipliedBy(UPLOADS_PER_CHECK), this::delete));
   }
 
   private Need inspect(LogPoint end) throws IOException {
@@ -106,7 +110,10 @@ final class SnapshotSchedule {
     long logBytes = runs.stream().mapToLong(ArchivedObject::sizeBytes).sum();
     long ageMillis = end.timeMillis() - newest.last().timeMillis();
     boolean isLong = logBytes >= Math.max(config.snapshotLogBytes(), newest.sizeBytes());
-    return isLong || ageMillis >= config.snapshotInterval().toMillis() ? Need.DUE : Need.NONE;
+    long intervals = Math.max(1, Math.min(24, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
+    return isLong || ageMillis / intervals >= config.snapshotInterval().toMillis()
+        ? Need.DUE
+        : Need.NONE;
   }
 
   /**

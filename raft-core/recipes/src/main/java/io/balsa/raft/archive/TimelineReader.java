@@ -176,8 +176,10 @@ public final class TimelineReader {
       GroupId group,
       Membership members)
       throws IOException {
-    if (!log.open(group).isEmpty()) {
-      throw new IOException(group + ": the log isn't empty. Restore into a new directory");
+    if (!log.open(group).isEmpty()
+        || (machine instanceof DurableStateMachine<?> old && old.lastApplied().index() > 0)) {
+      throw new IOException(
+          group + ": the log or the state isn't empty. Restore into a new directory");
     }
     Position last = restoreSnapshot(machine, limit).replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());

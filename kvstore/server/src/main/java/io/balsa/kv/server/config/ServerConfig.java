@@ -401,6 +401,7 @@ public record ServerConfig(
     // Two followers may be catching up with different entries.
     long inflightBytes =
         Math.min(RaftConfig.DEFAULT.inflightBytesMax(), memory.bytes(Part.SEND_QUEUES) / 2);
+    long kept = flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE);
     long snapshotRate = flags.number("balsa-snapshot-bytes-per-second", 0, Long.MAX_VALUE);
     try {
       RaftConfig.Builder raft =
@@ -418,7 +419,8 @@ public record ServerConfig(
               .appendBytesMax(Math.min(RaftConfig.DEFAULT.appendBytesMax(), inflightBytes / 2))
               .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
               .snapshotEveryEntries(flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE))
-              .keepEntries(flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE))
+              .keepEntries(kept)
+              .keepBytes(kept < RaftConfig.DEFAULT.keepEntries() ? 0 : memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
               .bootstrapQuorum(bootstrapQuorum(flags))
               .quiesceAfter(Duration.ZERO); // Quiescence only helps hosts with many groups.

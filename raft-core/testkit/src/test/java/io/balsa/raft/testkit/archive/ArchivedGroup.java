@@ -53,7 +53,7 @@ final class ArchivedGroup {
   record Member(RaftNode<Long> node, Hash machine, Archiver archiver) {}
 
   /** A hash of all commands. Its snapshots need three parts. */
-  static final class Hash implements StateMachine<Long> {
+  static class Hash implements StateMachine<Long> {
     private static final int PADDING = 600;
     long value;
     int openCaptures;
@@ -95,6 +95,16 @@ final class ArchivedGroup {
 
   ArchivedGroup(
       ManualRuntime runtime, int size, Archive archive, Timeline timeline, ArchiverConfig config) {
+    this(runtime, size, archive, timeline, config, RaftConfig.builder().keepEntries(1).build());
+  }
+
+  ArchivedGroup(
+      ManualRuntime runtime,
+      int size,
+      Archive archive,
+      Timeline timeline,
+      ArchiverConfig config,
+      RaftConfig raft) {
     this.runtime = runtime;
     this.network = new MemoryNetwork(runtime);
     List<NodeId> ids = List.of(NodeId.of("a"), NodeId.of("b"), NodeId.of("c")).subList(0, size);
@@ -103,7 +113,7 @@ final class ArchivedGroup {
       RaftNode<Long> node =
           RaftHost.builder(id)
               .runtime(runtime)
-              .config(RaftConfig.builder().keepEntries(1).build())
+              .config(raft)
               .transport(network.transport(id))
               .logStore(new MemoryLogStore())
               .snapshotStore(new MemorySnapshotStore())

@@ -15,6 +15,7 @@ import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.archive.ArchivedGroup.Member;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
@@ -89,6 +90,83 @@ final class ArchiverTest {
 
     assertThat(group.restore(reader, LogPoint.LATEST).index()).isGreaterThanOrEqualTo(last);
     assertThat(reader.snapshots()).hasSize(1);
+  }
+
+  @Test
+  void boundedTailOfTheLogBridgesOutageAndFailover() throws IOException {
+    RaftConfig raft =
+        RaftConfig.builder().snapshotEveryEntries(5).keepEntries(1).keepBytes(2000).build();
+    var group = new ArchivedGroup(runtime, 3, archive, FIRST, CONFIG, raft);
+    store.isDown = true;
+    group.write(40);
+    group.leader().archiver().close();
+    runtime.join(group.leader().node().transferLeadership());
+    store.isDown = false;
+    group.write(4);
+    group.flush();
+    assertThat(reader.intervals()).hasSize(1);
+
+    store.isDown = true;
+    long last = group.write(100);
+    for (Member member : group.members) {
+      assertThat(last - member.node().status().firstIndex())
+          .as("entries of 40 bytes")
+          .isBetween(49L, 60L);
+    }
+  }
+
+  @Test
+  void formerLeaderUploadsItsLastEntriesIfItsSuccessorStops() throws IOException {
+    ArchivedGroup group = start(3);
+    long last = group.write(7);
+    Member old = group.leader();
+    group.members.stream()
+        .filter(member -> !member.equals(old))
+        .forEach(member -> member.archiver().close());
+    runtime.join(old.node().transferLeadership());
+    runtime.advance(SECOND.multipliedBy(2));
+
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isGreaterThanOrEqualTo(last);
+    assertThat(old.archiver().status().isActive()).isFalse();
+  }
+
+  @Test
+  void lastSurvivorOpensTheArchiveWithoutQuorum() throws IOException {
+    ArchivedGroup group = start(3);
+    store.isDown = true;
+    group.write(1);
+    Member old = group.leader();
+    runtime.join(old.node().transferLeadership());
+    long last = group.write(30);
+    assertThat(old.archiver().status().isActive()).isFalse();
+    group.members.forEach(member -> group.network.isolate(member.node().status().self()));
+    store.isDown = false;
+    runtime.advance(SECOND.multipliedBy(3));
+
+    assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+  }
+
+  @Test
+  void largeStateWithFewWritesIsCopiedRarely() throws IOException {
+    var config = new ArchiverConfig(SECOND, SECOND, 400, Duration.ofDays(1), 2000);
+    var group = new ArchivedGroup(runtime, 1, archive, FIRST, config);
+    for (int i = 0; i < 6; i++) {
+      runtime.advance(SECOND.multipliedBy(5));
+      group.write(1);
+    }
+    assertThat(reader.snapshots()).hasSize(2);
+  }
+
+  @Test
+  void idleGroupRecoversFromFailedDeletion() {
+    var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
+    store.refusesDeletes = true;
+    group.write(150);
+    group.flush();
+    assertThat(group.leader().archiver().status().error()).isPresent();
+    store.refusesDeletes = false;
+    runtime.advance(Duration.ofMinutes(2));
+    assertThat(group.leader().archiver().status().error()).isEmpty();
   }
 
   @Test

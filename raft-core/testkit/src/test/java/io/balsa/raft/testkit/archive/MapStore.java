@@ -17,6 +17,7 @@ final class MapStore implements ObjectStore {
   final NavigableMap<String, Bytes> objects = new TreeMap<>();
   Consumer<String> beforePut = name -> {};
   boolean isDown;
+  boolean refusesDeletes;
 
   int calls;
 
@@ -48,6 +49,9 @@ final class MapStore implements ObjectStore {
   @Override
   public void delete(String name) throws IOException {
     onCall();
+    if (refusesDeletes) {
+      throw new IOException("refused by the test");
+    }
     objects.remove(name);
   }
 

@@ -1,0 +1,147 @@
+package io.balsa.raft.testkit.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+final class RestoreTest {
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final MapStore store = new MapStore();
+  private final Archive archive = new Archive(store, Optional.empty());
+  private final ArchivedGroup group =
+      new ArchivedGroup(runtime, 3, archive, Timeline.first("t1"), ArchivedGroup.CONFIG);
+
+  /** Records only the ids of commands, and loses all that wasn't flushed when it is opened. */
+  private static final class DurableHash extends ArchivedGroup.Hash
+      implements DurableStateMachine<Long> {
+    private EntryId applied = EntryId.ZERO;
+    private EntryId flushed = EntryId.ZERO;
+    private long flushedValue;
+    private boolean isOpen;
+
+    @Override
+    public EntryId lastApplied() {
+      isOpen = true;
+      value = flushedValue;
+      applied = flushed;
+      return applied;
+    }
+
+    @Override
+    public Long apply(EntryId id, Bytes command) {
+      applied = id;
+      return super.apply(id, command);
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
+      assertThat(isOpen).as("lastApplied precedes all other calls").isTrue();
+      super.restore(meta, in);
+      applied = meta.last();
+    }
+
+    @Override
+    public EntryId flush() {
+      flushedValue = value;
+      flushed = applied;
+      return flushed;
+    }
+  }
+
+  @Test
+  void durableStateStartsNewGroupAfterCommandOrOtherEntry(@TempDir Path dir) throws IOException {
+    long command = group.write(5);
+    runtime.join(group.leader().node().transferLeadership());
+    group.write(1);
+    group.flush();
+    NodeId id = NodeId.of("new");
+    Membership members = Membership.ofVoters(List.of(id));
+    for (long index : List.of(command, command + 1)) {
+      DurableHash machine = new DurableHash();
+      var snapshots = new MemorySnapshotStore();
+      try (var log = FileLogStore.at(dir.resolve("log" + index))) {
+        var unused =
+            archive
+                .readLatest()
+                .restoreNode(
+                    machine, LogPoint.ofIndex(index), log, snapshots, GroupId.DEFAULT, members);
+      }
+      try (RaftHost host =
+          RaftHost.builder(id)
+              .transport(new MemoryNetwork().transport(id))
+              .logStore(FileLogStore.at(dir.resolve("log" + index)))
+              .snapshotStore(snapshots)
+              .start()) {
+        RaftNode<Long> node = host.openGroup(GroupId.DEFAULT, machine, members);
+        node.awaitLeader(Duration.ofSeconds(30));
+        assertThat(node.readBarrier().join()).isGreaterThanOrEqualTo(index);
+        assertThat(machine.value).isEqualTo(group.states.get(command));
+      }
+      assertThatThrownBy(
+              () ->
+                  archive
+                      .readLatest()
+                      .restoreNode(
+                          machine,
+                          LogPoint.LATEST,
+                          new MemoryLogStore(),
+                          new MemorySnapshotStore(),
+                          GroupId.DEFAULT,
+                          members))
+          .hasMessageContaining("isn't empty");
+    }
+  }
+
+  @Test
+  void readAheadKeepsTheOrderAndReportsOnlyDamageWithinTheLimit() throws IOException {
+    long last = group.write(100);
+    group.flush();
+    archive.readLatest().snapshots().stream()
+        .skip(1)
+        .map(ArchivedObject::name)
+        .forEach(store.objects::remove);
+    ExecutorService threads = Executors.newFixedThreadPool(4);
+    try {
+      TimelineReader reader = archive.withReadAhead(threads).readLatest();
+      assertThat(group.restore(reader, LogPoint.LATEST).index()).isEqualTo(last);
+      ArchivedObject damaged = reader.segments(50).get(0);
+      store.objects.put(damaged.name(), Bytes.EMPTY);
+      LogPoint before = group.restore(reader, LogPoint.ofIndex(damaged.firstIndex() - 1));
+      assertThatThrownBy(() -> group.restore(reader, LogPoint.LATEST))
+          .hasMessageContainingAll(damaged.name(), before.toString());
+    } finally {
+      threads.shutdown();
+    }
+  }
+}
