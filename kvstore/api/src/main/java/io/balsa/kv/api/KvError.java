@@ -83,10 +83,13 @@ public enum KvError {
   // promotion.
   STANDBY(
       Code.UNAVAILABLE,
-      "balsa: this standby cluster accepts no writes until 'balsactl migrate --finish' promotes it"),
+      "balsa: this standby cluster accepts no writes until 'balsactl standby promote' or 'balsactl migrate --finish' promotes it"),
   NOT_STANDBY(
       Code.FAILED_PRECONDITION,
       "balsa: this isn't a standby cluster: it was promoted, or restored without --standby"),
+  OTHER_SOURCE(
+      Code.FAILED_PRECONDITION,
+      "balsa: these changes don't continue the standby cluster's history: see 'balsactl standby status', and start the follower again"),
   UNKNOWN_METHOD(Code.UNKNOWN, "etcdserver: unknown method"),
   REQUEST_CANCELED(Code.CANCELLED, "etcdserver: request canceled");
 

@@ -28,6 +28,7 @@ import io.balsa.kv.ctl.keys.WatchCommand;
 import io.balsa.kv.ctl.lease.ElectCommand;
 import io.balsa.kv.ctl.lease.LeaseCommand;
 import io.balsa.kv.ctl.lease.LockCommand;
+import io.balsa.kv.ctl.migrate.StandbyCommand;
 import io.balsa.kv.ctl.snapshot.HashKvCommand;
 import io.balsa.kv.ctl.snapshot.SnapshotCommand;
 import java.util.List;
@@ -68,6 +69,7 @@ final class CommandIndex {
           "check",
           "make-mirror",
           "migrate",
+          "standby",
           "downgrade",
           "log",
           "completion",
@@ -91,6 +93,7 @@ final class CommandIndex {
           "role",
           "auth",
           "check",
+          "standby",
           "downgrade",
           "log");
 
@@ -138,6 +141,7 @@ final class CommandIndex {
       case "make-mirror" -> MakeMirrorCommand.class;
       case "migrate" ->
           program == Program.ETCDUTL ? StorageFormatCommand.class : MigrateCommand.class;
+      case "standby" -> StandbyCommand.class;
       case "hashkv" -> HashKvCommand.class;
       case "downgrade" -> DowngradeCommand.class;
       case "log" -> LogCommand.class;

@@ -13,7 +13,7 @@ import java.util.List;
 public interface ApplyListener {
 
   /**
-   * Called when a batch has changed keys.
+   * Called when a batch has changed keys, or a promotion has skipped and compacted revisions.
    *
    * @param revisions the new revisions in ascending order. Revisions that are too large to keep in memory are missing;
    *     listeners must read them from the history

@@ -30,6 +30,7 @@ import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.proto.command.TokenIssue;
@@ -282,7 +283,26 @@ final class CommandBatch {
 
   /** Applies changes of the cluster that this standby cluster follows. */
   private Message follow(FollowedChanges changes) {
+    StandbyPosition before = AlarmTable.standby(rows).orElseThrow(KvError.NOT_STANDBY::exception);
+    StandbyPosition after = changes.getPosition();
+    boolean isArchived = !after.getTimeline().isEmpty();
+    if (isArchived
+        && (!after.getTimeline().equals(before.getTimeline())
+            || changes.getAfterIndex() > before.getIndex())) {
+      throw KvError.OTHER_SOURCE.exception();
+    }
+    if (!isArchived || after.getIndex() >= before.getIndex()) {
+      applyFollowed(changes);
+    }
+    return CommandDone.newBuilder().setHeader(header()).setStandby(before).build();
+  }
+
+  private void applyFollowed(FollowedChanges changes) {
     checkFollowed(changes);
+    if (changes.hasPosition() || changes.getRevisionsCount() > 0) {
+      rows.put(Tables.STANDBY, changes.getPosition().toByteArray());
+      TimelineTable.branchAt(rows, changes.getPosition().getIndex());
+    }
     if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
       AuthState newState = AuthState.of(changes.getAuth());
       AuthTable.store(rows, auth, newState);
@@ -306,21 +326,20 @@ final class CommandBatch {
         removeLease(id);
       }
     }
-    if (changes.getCompacted() > Math.max(0, compacted)) {
-      compacted = changes.getCompacted();
-      notifications.add(listener -> listener.onCompacted(changes.getCompacted()));
-    }
-    if (changes.getPromoteAt() != 0) {
+    if (changes.getPromoteAt() != 0 || changes.getPromoteBump() != 0) {
       promote();
     }
-    return emptyResponse();
+    // To readers and watchers, the skipped revisions look like compacted ones.
+    revision += changes.getPromoteBump();
+    long oldest = changes.getPromoteBump() != 0 ? revision : changes.getCompacted();
+    if (oldest > Math.max(0, compacted)) {
+      compacted = oldest;
+      notifications.add(listener -> listener.onCompacted(oldest));
+    }
   }
 
   /** Rejects the whole command if a revision is missing. */
   private void checkFollowed(FollowedChanges changes) {
-    if (!alarms.isStandby()) {
-      throw KvError.NOT_STANDBY.exception();
-    }
     long last = revision;
     for (FollowedRevision next : changes.getRevisionsList()) {
       if (next.getRevision() > last + 1 || next.getEventsCount() == 0) {
@@ -329,6 +348,8 @@ final class CommandBatch {
       last = Math.max(last, next.getRevision());
     }
     if (changes.getCompacted() > last
+        || changes.getPromoteBump() < 0
+        || changes.getPromoteBump() > Math.max(0, StateFiles.REVISION_MAX - last)
         || (changes.getPromoteAt() != 0 && changes.getPromoteAt() != last)) {
       throw KvError.FUTURE_REVISION.exception();
     }

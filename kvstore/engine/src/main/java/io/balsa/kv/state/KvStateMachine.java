@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DowngradeInfo;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.AuthTable;
@@ -186,6 +187,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   /** The active alarms. This method is cheap enough to be called for every write. */
   public Alarms alarms() {
     return alarms;
+  }
+
+  /** The position in the followed cluster; empty unless this is a standby cluster. */
+  public Optional<StandbyPosition> standby() {
+    return publisher.read(now -> AlarmTable.standby(now.snapshot()));
   }
 
   public WriteCounts writeCounts() {

@@ -1,6 +1,8 @@
 package io.balsa.kv.state;
 
 import io.balsa.kv.api.KvException;
+import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.AppliedStateRow;
@@ -27,7 +29,7 @@ import java.util.List;
  */
 public final class StateFiles {
   /** The maximum initial revision of a new cluster. It leaves half of the value range for later revisions. */
-  private static final long REVISION_MAX = Long.MAX_VALUE / 2;
+  static final long REVISION_MAX = Long.MAX_VALUE / 2;
 
   private StateFiles() {}
 
@@ -123,7 +125,7 @@ public final class StateFiles {
         TimelineTable.end(rows, old.applied().index(), writes);
 
         if (newCluster.standby()) {
-          writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
+          writes.put(Tables.STANDBY, positionOf(rows, old).toByteArray());
         } else {
           writes.delete(Tables.STANDBY);
         }
@@ -133,6 +135,19 @@ public final class StateFiles {
       store.flush();
       return revision;
     }
+  }
+
+  /** Returns the place in the archive from which a standby with this state continues, if there is one. */
+  private static StandbyPosition positionOf(OrderedReader rows, AppliedStateRow state) {
+    TimelineRow timeline = TimelineTable.load(rows);
+    if (timeline.getId().isEmpty() || timeline.getEndIndex() != 0) {
+      return StandbyPosition.getDefaultInstance();
+    }
+    return StandbyPosition.newBuilder()
+        .setTimeline(timeline.getId())
+        .setIndex(state.applied().index())
+        .setStateHash(state.hash())
+        .build();
   }
 
   private static long increase(long revision, long bump) {

@@ -11,6 +11,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
@@ -30,7 +31,7 @@ final class StandbyRulesTest {
   private static HeapStore standbyStore() {
     HeapStore store = new HeapStore();
     StoreWrites writes = new StoreWrites();
-    writes.put(Tables.STANDBY, Tables.EMPTY_VALUE);
+    writes.put(Tables.STANDBY, at("a", 10).toByteArray());
     store.write(writes);
     return store;
   }
@@ -140,6 +141,50 @@ final class StandbyRulesTest {
         .isNotInstanceOf(KvError.class);
     assertThat(machine.events().compactedRevision()).isEqualTo(3);
     assertThat(follow(revision(4, 2, 3))).isEqualTo(4L);
+  }
+
+  @Test
+  void archivedChangesMustContinueTheTimeline() {
+    FollowedChanges.Builder grant =
+        archived("a", 10, 11).addGrantedLeases(Lease.newBuilder().setID(7).setTTL(60));
+    assertThat(followed(archived("b", 10, 11))).isEqualTo(KvError.OTHER_SOURCE);
+    assertThat(followed(archived("a", 11, 12))).isEqualTo(KvError.OTHER_SOURCE);
+    followed(grant);
+    assertThat(machine.leases().all()).hasSize(1);
+    followed(archived("a", 10, 12).addRevokedLeases(7));
+    assertThat(followed(grant)).as("a delayed copy").isEqualTo(1L);
+    assertThat(machine.leases().all()).isEmpty();
+    assertThat(machine.standby()).contains(at("a", 12));
+
+    follow(revision(2, 2, 1));
+    assertThat(followed(archived("a", 12, 13)))
+        .as("after a revision from elsewhere")
+        .isEqualTo(KvError.OTHER_SOURCE);
+  }
+
+  @Test
+  void promotionRaisesRevisionOnce() {
+    follow(revision(2, 2, 1), revision(3, 2, 2));
+    FollowedChanges.Builder promotion = FollowedChanges.newBuilder();
+    assertThat(followed(promotion.setPromoteBump(-1))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(followed(promotion.setPromoteBump(Long.MAX_VALUE)))
+        .isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(followed(promotion.setPromoteBump(1000))).isEqualTo(1003L);
+    assertThat(followed(promotion)).isEqualTo(KvError.NOT_STANDBY);
+    assertThat(machine.events().compactedRevision()).isEqualTo(1003);
+
+    int hash = machine.hashKv(0).hash();
+    while (machine.compactStep()) {}
+    assertThat(machine.compactionDone(1003)).isCompleted();
+    assertThat(machine.hashKv(0).hash()).isEqualTo(hash);
+  }
+
+  private static StandbyPosition at(String timeline, long index) {
+    return StandbyPosition.newBuilder().setTimeline(timeline).setIndex(index).build();
+  }
+
+  private static FollowedChanges.Builder archived(String timeline, long after, long through) {
+    return FollowedChanges.newBuilder().setAfterIndex(after).setPosition(at(timeline, through));
   }
 
   private Object follow(FollowedRevision... revisions) {

@@ -236,6 +236,10 @@ public final class MemberMetrics {
         "etcd_debugging_mvcc_compact_revision",
         "Revision of the last compaction.",
         () -> state.events().compactedRevision());
+    gauge(
+        "balsa_standby_caught_up_timestamp_seconds",
+        "Time at which this standby cluster last had all changes of its source; otherwise 0.",
+        () -> state.standby().map(at -> at.getCaughtUpMillis() / 1000).orElse(0L));
     counter("etcd_mvcc_put_total", "Written keys.", () -> state.writeCounts().puts());
     counter("etcd_mvcc_delete_total", "Deleted keys.", () -> state.writeCounts().deletes());
     GaugeWithCallback.builder()

@@ -57,6 +57,11 @@ public final class Endpoint {
     return connection.discover().orElse(endpoints).stream().map(String::strip).toList();
   }
 
+  /** Creates a client that changes to the next member after a failure, with the default timeout. */
+  public StoreClient open() {
+    return open(all(), UnaryOperator.identity());
+  }
+
   /** Creates a client of one member that doesn't retry, with the default timeout. */
   public StoreClient open(String url) {
     return open(List.of(url), StoreClientBuilder::withoutRetries);

@@ -30,7 +30,7 @@ public final class Migration {
    */
 
   /** UNAUTHENTICATED means that a token has expired. A wrong password has another code. */
-  private static final Set<Status.Code> RETRIED =
+  static final Set<Status.Code> RETRIED =
       Set.of(
           Status.Code.UNAVAILABLE,
           Status.Code.DEADLINE_EXCEEDED,
@@ -71,14 +71,26 @@ public final class Migration {
 
   /** Follows the source until the thread is interrupted. */
   public void follow() throws IOException, InterruptedException {
-    run(this::follow);
+    run(session -> follow(session, unused -> {}));
   }
 
-  private void follow(MigrationSession session) throws IOException, InterruptedException {
+  /** Like {@link #follow()}, but keeps the standby cluster ready for a promotion without the source. */
+  void followEverything() throws IOException, InterruptedException {
+    retry(
+        (source, standby) -> {
+          MigrationSession session = new MigrationSession(source, standby);
+          ClusterFollower follower = new ClusterFollower(source, standby.position(), session);
+          follow(session, unused -> follower.poll());
+        });
+  }
+
+  private void follow(MigrationSession session, Task afterStep)
+      throws IOException, InterruptedException {
     long reported = 0;
     boolean wasBehind = true;
     while (!Thread.currentThread().isInterrupted()) {
       session.step();
+      afterStep.run(session);
       boolean isBehind = session.lag() > 0;
       if (System.nanoTime() - reported > REPORT_NANOS || (wasBehind && !isBehind)) {
         reported = System.nanoTime();

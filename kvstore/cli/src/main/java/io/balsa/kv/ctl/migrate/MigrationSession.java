@@ -1,5 +1,7 @@
 package io.balsa.kv.ctl.migrate;
 
+import static io.balsa.kv.backup.ArchiveFollower.BATCH_BYTES;
+
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
@@ -8,17 +10,16 @@ import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.etcd.Lease;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /** Applies the changes of the source to the standby cluster, as long as the connections to both last. */
 final class MigrationSession {
-  /** The size of a command; less than the default of {@code --max-request-bytes}. */
-  private static final int BATCH_BYTES = 1 << 20;
-
   private static final Duration PROGRESS_PAUSE = Duration.ofMillis(200);
 
   private final SourceCluster source;
@@ -35,6 +36,8 @@ final class MigrationSession {
   /** The source's {@link ClusterCalls#authVersion} when the users were last compared; empty before that. */
   private String comparedAuth = "";
 
+  private Consumer<FollowedChanges.Builder> amendment = changes -> {};
+
   /** Starts to follow the source from the standby's revision. Closing the source ends the watch. */
   MigrationSession(SourceCluster source, StandbyCluster standby) throws IOException {
     this.source = source;
@@ -47,6 +50,11 @@ final class MigrationSession {
               .formatted(applied, sourceRevision));
     }
     this.watch = source.watch(applied + 1);
+  }
+
+  /** Lets a function add to each command from now on. */
+  void amendBy(Consumer<FollowedChanges.Builder> function) {
+    amendment = function;
   }
 
   long applied() {
@@ -95,15 +103,23 @@ final class MigrationSession {
     }
   }
 
-  private void apply(FollowedChanges.Builder changes) throws IOException {
+  void apply(FollowedChanges.Builder changes) throws IOException {
+    amendment.accept(changes);
     applied = standby.follow(changes.build());
   }
 
-  private void checkWatch(WatchResponse response) throws MigrationException {
-    if (response.getCompactRevision() > 0) {
+  void checkGap(long compacted) throws MigrationException {
+    if (compacted > applied + 1) {
       throw new MigrationException(
           "the source has compacted revision %d, but the standby cluster has only revision %d: restore it again from a new snapshot"
-              .formatted(response.getCompactRevision(), applied));
+              .formatted(compacted, applied));
+    }
+  }
+
+  private void checkWatch(WatchResponse response) throws MigrationException {
+    checkGap(response.getCompactRevision());
+    if (response.getCanceled() && !response.getCreated()) { // The users have changed.
+      throw Status.UNAUTHENTICATED.withDescription(response.getCancelReason()).asRuntimeException();
     }
     if (response.getCanceled()) {
       throw new MigrationException("the source refused the watch: " + response.getCancelReason());
@@ -140,8 +156,9 @@ final class MigrationSession {
    *
    * @param comparesTtls whether to compare the TTLs of the leases that both clusters have, whose ids may have been granted again.
    *     Takes two calls for each lease
+   * @return the leases of the source
    */
-  void copyLeases(boolean comparesTtls) throws IOException {
+  Set<Long> copyLeases(boolean comparesTtls) throws IOException {
     Set<Long> theirs = source.leases();
     Set<Long> ours = standby.leases();
     FollowedChanges.Builder changes = FollowedChanges.newBuilder();
@@ -155,6 +172,7 @@ final class MigrationSession {
     ours.removeAll(theirs);
     changes.addAllRevokedLeases(ours);
     apply(changes);
+    return theirs;
   }
 
   /**

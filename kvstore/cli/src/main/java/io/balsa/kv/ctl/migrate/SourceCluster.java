@@ -1,7 +1,9 @@
 package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.maintenance.bbolt.BboltFile;
 import io.balsa.kv.maintenance.etcd.EtcdDatabase;
@@ -12,10 +14,13 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusResponse;
+import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.FollowedAuth;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Iterator;
 
 /** The cluster that is migrated: etcd, or another Balsa cluster. All methods block. */
@@ -33,9 +38,34 @@ final class SourceCluster extends ClusterCalls {
 
   /** Returns the cluster's current revision. That of {@link #status} is lower if this member lags behind. */
   long revision() {
+    return readAt(0);
+  }
+
+  /** Returns the compacted revision, or {@code known} if that revision is still readable. */
+  long compacted(long known) throws InterruptedException {
+    try {
+      readAt(known);
+      return known;
+    } catch (StatusRuntimeException e) {
+      if (!StoreErrors.is(e, KvError.COMPACTED)) {
+        throw e;
+      }
+    }
+    try (WatchQueue refused = watch(known)) { // Only a watch tells the revision cheaply.
+      WatchResponse response = refused.poll(Duration.ofSeconds(5));
+      return response == null ? known : Math.max(known, response.getCompactRevision());
+    }
+  }
+
+  private long readAt(long revision) {
     return member()
         .kv()
-        .range(RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build())
+        .range(
+            RangeRequest.newBuilder()
+                .setKey(KeySpan.ZERO)
+                .setRevision(revision)
+                .setCountOnly(true)
+                .build())
         .getHeader()
         .getRevision();
   }

@@ -3,7 +3,9 @@ package io.balsa.kv.ctl.migrate;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.grpc.StatusRuntimeException;
 
@@ -16,11 +18,16 @@ final class StandbyCluster extends ClusterCalls {
 
   /** Applies changes and returns the current revision. Repeating a call has no effect. */
   long follow(FollowedChanges changes) throws MigrationException {
+    return send(changes).getHeader().getRevision();
+  }
+
+  StandbyPosition position() throws MigrationException {
+    return send(FollowedChanges.getDefaultInstance()).getStandby();
+  }
+
+  CommandDone send(FollowedChanges changes) throws MigrationException {
     try {
-      return StandbyGrpc.newBlockingStub(member().channel())
-          .follow(changes)
-          .getHeader()
-          .getRevision();
+      return StandbyGrpc.newBlockingStub(member().channel()).follow(changes);
     } catch (StatusRuntimeException e) {
       if (StoreErrors.is(e, KvError.REQUEST_TOO_LARGE)) {
         throw new MigrationException(

@@ -1,7 +1,7 @@
 /**
- * The migration of a running cluster: a standby cluster follows it by watch, and is promoted at the end.
+ * Standby clusters, which follow a running cluster by watch or an archive, and the migration, which uses one.
  *
- * <p>All classes are used by the thread of the command. Depends on the generated API, {@code state.auth} and
+ * <p>All classes are used by the thread of the command. Depends on the generated API, {@code backup}, {@code state.auth} and
  * {@code maintenance}.
  */
 @NullMarked

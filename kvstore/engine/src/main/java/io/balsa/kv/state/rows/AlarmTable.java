@@ -1,12 +1,16 @@
 package io.balsa.kv.state.rows;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the alarm rows and the row that marks a standby cluster. Reading is thread-safe if the given reader is thread-safe. */
@@ -25,6 +29,16 @@ public final class AlarmTable {
       }
     }
     return alarms;
+  }
+
+  /** Returns the position of a standby cluster; empty for other clusters. */
+  public static Optional<StandbyPosition> standby(OrderedReader rows) {
+    byte[] row = rows.get(Tables.STANDBY);
+    try {
+      return row == null ? Optional.empty() : Optional.of(StandbyPosition.parseFrom(row));
+    } catch (InvalidProtocolBufferException e) {
+      throw new DataCorruptionException("the standby row is damaged", e);
+    }
   }
 
   public static void store(BatchOverlay rows, Alarm alarm) {

@@ -24,7 +24,7 @@ public final class Tables {
    *   'M' | 't'                                    ->  TimelineRow                                    (TimelineTable)
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
-   *   'M' | 'f'                                    ->  empty: this is a standby cluster, which follows another one
+   *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
    *   'M' | 'h'                                    ->  the revision before which history is removed (8)
    *
    * Numbers are big-endian, so that the byte order of rows equals their numeric order. A complement

@@ -1,0 +1,132 @@
+package io.balsa.kv.ctl.migrate;
+
+import io.balsa.kv.backup.ArchiveFollower;
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.ctl.backup.ArchiveOptions;
+import io.balsa.kv.ctl.client.Endpoint;
+import io.balsa.kv.ctl.client.Pause;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.archive.TimelineReader;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code balsactl standby follow}. */
+@Command(
+    name = "follow",
+    description = "Applies each change of an archive or a running cluster to a standby cluster.",
+    footer = {"", "Runs until it is stopped, and may be started again at any time."})
+final class StandbyFollowCommand implements Callable<Integer> {
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final int POLLS_PER_REPORT = 10;
+  private static final String ADVICE =
+      ". The standby cluster can still be promoted. To continue, follow the source with --from-cluster,"
+          + " or create the standby cluster again with 'balsactl backup restore --standby'";
+
+  @ArgGroup(multiplicity = "1")
+  private Source source = new Source();
+
+  private static final class Source {
+    @ArgGroup(exclusive = false)
+    private @Nullable ArchiveOptions archive;
+
+    @Option(
+        names = "--from-cluster",
+        split = ",",
+        paramLabel = "URL",
+        description = "Client URLs of a cluster of Balsa or etcd, instead of --from.")
+    private List<String> cluster = List.of();
+  }
+
+  @Mixin private Endpoint endpoint = new Endpoint();
+
+  @Spec private CommandSpec command = CommandSpec.create();
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (source.archive == null) {
+      new Migration(endpoint::open, source.cluster, endpoint.all(), command.commandLine().getOut())
+          .followEverything();
+    } else {
+      try (StandbyCluster standby = new StandbyCluster(endpoint.open())) {
+        follow(source.archive, standby);
+      } catch (ArchiveException e) {
+        throw new CtlException(e.getMessage() + ADVICE);
+      }
+    }
+    return 0;
+  }
+
+  private void follow(ArchiveOptions archive, StandbyCluster standby)
+      throws IOException, InterruptedException {
+    StandbyPosition start = send(standby, FollowedChanges.getDefaultInstance());
+    ArchiveReplay replay = archive.replay(command, timeline(archive, start));
+    ArchiveFollower follower =
+        new ArchiveFollower(replay, start, changes -> send(standby, changes));
+    for (long polls = 0; ; polls++) {
+      try {
+        follower.poll(System.currentTimeMillis());
+        if (polls % POLLS_PER_REPORT == 0) {
+          timeline(archive, start);
+          say("The standby cluster is up to date with the archive at " + replay);
+        }
+      } catch (ArchiveException | InterruptedIOException e) {
+        throw e;
+      } catch (IOException e) {
+        say("Can't follow the archive (" + e.getMessage() + "); retrying");
+      }
+      Pause.of(PAUSE);
+    }
+  }
+
+  /** Returns the archive's current timeline, which must be that of the standby cluster. */
+  private TimelineReader timeline(ArchiveOptions archive, StandbyPosition at) throws IOException {
+    TimelineReader current = archive.timeline(command, Moment.LATEST);
+    if (!current.id().equals(at.getTimeline())) {
+      String own = at.getTimeline().isEmpty() ? "none" : at.getTimeline();
+      throw new CtlException(
+          "the archive is on timeline "
+              + current.id()
+              + ", but the standby cluster on "
+              + own
+              + ADVICE);
+    }
+    return current;
+  }
+
+  /** Repeats the call until a member responds. */
+  private StandbyPosition send(StandbyCluster standby, FollowedChanges changes) {
+    while (true) {
+      try {
+        return standby.send(changes).getStandby();
+      } catch (MigrationException e) {
+        throw new CtlException(String.valueOf(e.getMessage()));
+      } catch (StatusRuntimeException e) {
+        if (!Migration.RETRIED.contains(e.getStatus().getCode())) {
+          throw e;
+        }
+        say("Can't reach the standby cluster (" + e.getStatus().getDescription() + "); retrying");
+        LockSupport.parkNanos(PAUSE.toNanos());
+      }
+    }
+  }
+
+  private void say(String line) {
+    command.commandLine().getOut().println(line);
+  }
+}

@@ -1,0 +1,137 @@
+package io.balsa.kv.backup;
+
+import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.FollowedRevision;
+import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.kv.state.ApplyListener;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.model.Entry;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Turns an archived timeline into the commands of a standby cluster. Each command contains the net effect of consecutive
+ * entries, so it may be repeated, delayed, or overlap with those of another follower. Not thread-safe.
+ */
+public final class ArchiveFollower {
+  /** The size of a command; less than the default of {@code --max-request-bytes}. */
+  public static final int BATCH_BYTES = 1 << 20;
+
+  private static final int LEASE_BYTES = 24;
+
+  private final ArchiveReplay replay;
+  private final KvStateMachine source;
+  private final StandbyPosition.Builder position;
+  private final Consumer<FollowedChanges> standby;
+  private final FollowedChanges.Builder batch = FollowedChanges.newBuilder();
+
+  /** The TTLs of the leases that the current entry has changed; empty for an ended lease. */
+  private final Map<Long, Optional<Long>> entryLeases = new TreeMap<>();
+
+  private final Map<Long, Optional<Long>> batchLeases = new TreeMap<>();
+  private long batchBytes;
+  private AuthState auth;
+
+  /**
+   * Replays the timeline through the standby's position. Blocks.
+   *
+   * @param standby must apply the commands in order. If it throws, this follower must not be used again
+   */
+  public ArchiveFollower(
+      ArchiveReplay replay, StandbyPosition start, Consumer<FollowedChanges> standby)
+      throws IOException {
+    replay.restore(Moment.index(start.getIndex()));
+    if (replay.state().applied().hash() != start.getStateHash()) {
+      throw new IOException(
+          "the standby cluster has another history than the archive at "
+              + replay
+              + ": create it again with 'balsactl backup restore --standby'");
+    }
+    this.replay = replay;
+    this.source = replay.state();
+    this.standby = standby;
+    this.auth = source.auth();
+    this.position = start.toBuilder().setTimeline(replay.timeline().id());
+    position.setCompleteMillis(replay.position().timeMillis());
+    batch.setAfterIndex(start.getIndex());
+    source.addListener(
+        new ApplyListener() {
+          @Override
+          public void onLeaseGranted(LeaseRecord lease, boolean replaces) {
+            entryLeases.put(lease.id(), Optional.of(lease.grantedTtlSeconds()));
+          }
+
+          @Override
+          public void onLeaseRevoked(long id) {
+            entryLeases.put(id, Optional.empty());
+          }
+        });
+  }
+
+  /**
+   * Sends all that was archived since the last call. Blocks. May be repeated after an {@link IOException}.
+   *
+   * @param nowMillis the Unix time
+   * @throws ArchiveException at a gap or a damaged object, after sending everything before it
+   */
+  public void poll(long nowMillis) throws IOException {
+    try {
+      replay.advance(Moment.LATEST, (entry, result, revisionBefore) -> add(entry, revisionBefore));
+    } catch (ArchiveException e) {
+      send();
+      throw e;
+    }
+    position.setCaughtUpMillis(nowMillis);
+    send();
+  }
+
+  /** The revisions of an entry may be split among commands. Its other effects and its position go into the last one. */
+  private void add(Entry entry, long revisionBefore) {
+    for (long next = revisionBefore + 1; next <= replay.revision(); next++) {
+      RevisionEvents read =
+          source.events().read(next, KeyRange.ALL, false, 1, BATCH_BYTES).revisions().get(0);
+      FollowedRevision revision =
+          FollowedRevision.newBuilder().setRevision(next).addAllEvents(read.events()).build();
+      reserve(revision.getSerializedSize());
+      batch.addRevisions(revision);
+    }
+    reserve(entryLeases.size() * LEASE_BYTES);
+    if (source.auth() != auth) {
+      auth = source.auth();
+      reserve(auth.toFollowed().getSerializedSize());
+      batch.setAuth(auth.toFollowed());
+    }
+    batchLeases.putAll(entryLeases);
+    entryLeases.clear();
+    batch.setCompacted(Math.max(0, source.events().compactedRevision()));
+    position.setIndex(entry.index()).setCompleteMillis(entry.timeMillis());
+    position.setStateHash(source.applied().hash());
+  }
+
+  private void reserve(int bytes) {
+    if (batchBytes > 0 && batchBytes + bytes > BATCH_BYTES) {
+      send();
+    }
+    batchBytes += bytes;
+  }
+
+  private void send() {
+    batchLeases.forEach(
+        (id, ttl) ->
+            ttl.ifPresentOrElse(
+                seconds -> batch.addGrantedLeasesBuilder().setID(id).setTTL(seconds),
+                () -> batch.addRevokedLeases(id)));
+    standby.accept(batch.setPosition(position).build());
+    batch.clear().setAfterIndex(position.getIndex());
+    batchLeases.clear();
+    batchBytes = 0;
+  }
+}

@@ -1,0 +1,182 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.WatchQueue;
+import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.testkit.cluster.Cluster;
+import java.io.InputStream;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A standby cluster follows its source, and is promoted without it. */
+@Timeout(180)
+final class StandbyTest {
+  private static final long BUMP = 1_000_000_000;
+  private static final String FAST_LOGIN = "--bcrypt-cost=4";
+
+  @TempDir private Path dir;
+
+  @Test
+  void followsArchiveAndBeginsOwnTimeline() throws Exception {
+    String url = dir.resolve("archive").toUri().toString();
+    String from = "--from=" + url;
+    try (Cluster source =
+            TestClusters.start(dir.resolve("source"), 1, FAST_LOGIN, "--balsa-backup-url=" + url);
+        Cluster standby =
+            TestClusters.stopped(dir.resolve("standby"), 1, "--balsa-backup-url=" + url);
+        Cluster second = TestClusters.stopped(dir.resolve("second"), 1)) {
+      source.await(() -> Ctl.run("backup", "verify", from).exitCode() == 0);
+      restore(standby, "backup restore " + from);
+      restore(second, "snapshot restore " + snapshot(source));
+      assertThat(ctl(second, "standby status")).contains("timeline");
+      failOver(source, standby, from);
+
+      standby.await(() -> Ctl.run("backup", "status", from).out().contains("10000000"));
+      Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
+    }
+  }
+
+  @Test
+  void followsRunningCluster() throws Exception {
+    followRunning(TestClusters.start(dir.resolve("source"), 1, FAST_LOGIN));
+  }
+
+  @Test
+  void followsRunningEtcd() throws Exception {
+    assumeTrue(TestClusters.isOnPath("etcd"), "there is no etcd on the PATH");
+    followRunning(TestClusters.etcd(dir.resolve("source"), 1, List.of(FAST_LOGIN)));
+  }
+
+  private void followRunning(Cluster source) throws Exception {
+    try (source;
+        Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1)) {
+      restore(standby, "snapshot restore " + snapshot(source));
+      failOver(source, standby, fromCluster(source));
+    }
+  }
+
+  @Test
+  void refusesOtherHistoryAndGap() throws Exception {
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        Cluster other = TestClusters.start(dir.resolve("other"), 1);
+        Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1)) {
+      ctl(source, "put key one");
+      ctl(other, "put key another");
+      restore(standby, "snapshot restore " + snapshot(source));
+      Ctl.expectFailure("the data differ", args(standby, "standby follow " + fromCluster(other)));
+
+      Stream.of("put key two", "put key three", "compaction 4").forEach(line -> ctl(source, line));
+      Ctl.expectFailure(
+          "from a new snapshot", args(standby, "standby follow " + fromCluster(source)));
+    }
+  }
+
+  private static void failOver(Cluster source, Cluster standby, String from) throws Exception {
+    String kept = ctl(source, "lease grant 3600").split(" ", -1)[1];
+    String revoked = ctl(source, "lease grant 600").split(" ", -1)[1];
+    ctl(source, "put gone soon --lease=" + revoked);
+    ctl(source, "put key one --lease=" + kept);
+    followUntil(standby, from, "get key", "one");
+    standby.member(0).stop();
+    standby.startAll();
+
+    for (String large : List.of("a", "b", "c")) { // Together, they exceed a request.
+      ctl(source, "put " + large + " " + large.repeat(600_000));
+    }
+    Stream.of(
+            "lease revoke " + revoked,
+            "lease grant 900",
+            "user add root:pw",
+            "role add root",
+            "user grant-role root root",
+            "auth enable",
+            "compaction 4")
+        .forEach(line -> ctl(source, line));
+    String hash = ctl(source, "endpoint hashkv").split(",", 2)[1];
+    followUntil(standby, from, "endpoint hashkv", hash);
+    List<String> leases = ctl(source, "lease list").lines().toList();
+    source.member(0).stop();
+
+    promote(standby, 7);
+    assertThat(ctl(standby, "lease list").lines()).containsExactlyInAnyOrderElementsOf(leases);
+    assertThat(ctl(standby, "lease timetolive --keys " + kept)).contains("TTL(3600s)", "[key]");
+    assertThat(ctl(standby, "auth status")).contains("true");
+    assertThat(ctl(standby, "user get root")).contains("Roles: root");
+  }
+
+  private static void promote(Cluster standby, long last) throws Exception {
+    try (StoreClient client =
+            StoreClient.builder(List.of(standby.member(0).clientUrl())).user("root", "pw").build();
+        WatchQueue current = watch(client, 0);
+        WatchQueue ahead = watch(client, last + 5)) {
+      assertThat(ctl(standby, "standby promote"))
+          .contains("after revision " + (last + BUMP))
+          .doesNotContain("unknown");
+      assertThat(ctl(standby, "standby promote")).contains("already promoted");
+      assertThat(current.take().getCompactRevision()).isEqualTo(last + BUMP);
+      assertThat(ahead.take().getCompactRevision()).isEqualTo(last + BUMP);
+      Ctl.expectFailure("compacted", args(standby, "get key --rev=" + (last + 1)));
+      try (WatchQueue fresh = watch(client, last + BUMP)) {
+        ctl(standby, "put new value");
+        assertThat(fresh.take().getEvents(0).getKv().getModRevision()).isEqualTo(last + BUMP + 1);
+      }
+    }
+  }
+
+  private static WatchQueue watch(StoreClient client, long from) {
+    return client.watchQueue(KeySpan.ALL.watch().setStartRevision(from).build());
+  }
+
+  private static void followUntil(Cluster standby, String from, String query, String expected)
+      throws Exception {
+    StringWriter out = new StringWriter();
+    Thread follower =
+        Ctl.start(InputStream.nullInputStream(), out, args(standby, "standby follow " + from));
+    try {
+      standby.await(
+          () -> !follower.isAlive() || Ctl.run(args(standby, query)).out().contains(expected));
+      assertThat(follower.isAlive()).as("%s", out).isTrue();
+    } finally {
+      follower.interrupt();
+      follower.join();
+    }
+  }
+
+  private Path snapshot(Cluster source) {
+    ctl(source, "snapshot save " + dir.resolve("snapshot"));
+    return dir.resolve("snapshot");
+  }
+
+  private static void restore(Cluster standby, String command) {
+    Ctl.expectSuccess(
+        "%s --standby --name=m0 --initial-cluster=%s --initial-advertise-peer-urls=%s --data-dir=%s"
+            .formatted(
+                command,
+                standby.initialCluster(),
+                standby.member(0).peerUrl(),
+                standby.member(0).dataDir())
+            .split(" ", -1));
+    standby.startAll();
+  }
+
+  private static String fromCluster(Cluster source) {
+    return "--from-cluster=" + source.member(0).endpoint();
+  }
+
+  private static String ctl(Cluster cluster, String line) {
+    return Ctl.expectSuccess(args(cluster, line)).out();
+  }
+
+  private static String[] args(Cluster cluster, String line) {
+    return (line + " --user=root:pw --endpoints=" + cluster.member(0).endpoint()).split(" ", -1);
+  }
+}
