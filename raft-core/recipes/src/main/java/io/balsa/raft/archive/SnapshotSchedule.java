@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SnapshotSchedule {
   private static final int UPLOADS_PER_CHECK = 60;
+  private static final int INTERVALS_MAX = 24;
 
   private final UploadSession session;
   private final ArchiverConfig config;
@@ -110,7 +111,8 @@ final class SnapshotSchedule {
     long logBytes = runs.stream().mapToLong(ArchivedObject::sizeBytes).sum();
     long ageMillis = end.timeMillis() - newest.last().timeMillis();
     boolean isLong = logBytes >= Math.max(config.snapshotLogBytes(), newest.sizeBytes());
-    long intervals = Math.max(1, Math.min(24, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
+    long intervals =
+        Math.max(1, Math.min(INTERVALS_MAX, 16 * newest.sizeBytes() / config.snapshotLogBytes()));
     return isLong || ageMillis / intervals >= config.snapshotInterval().toMillis()
         ? Need.DUE
         : Need.NONE;
@@ -118,13 +120,18 @@ final class SnapshotSchedule {
 
   /**
    * Deletes what no moment after the cutoff needs, and returns the cutoff. Ages count from the second newest snapshot,
-   * so that a clock that jumps ahead doesn't expire the archive at once.
+   * and without overlong pauses between snapshots, so that a clock that jumps ahead doesn't expire the archive.
    */
   private long deleteExpired() throws IOException {
     List<ArchivedObject> own = session.reader.snapshots();
     long now = own.size() < 2 ? 0 : own.get(own.size() - 2).last().timeMillis();
     long cutoff =
         Math.min(now, session.node.runtime().currentTimeMillis()) - config.retention().toMillis();
+    long pauseMax = INTERVALS_MAX * config.snapshotInterval().toMillis();
+    for (int i = own.size() - 2; i > 0 && own.get(i).last().timeMillis() > cutoff; i--) {
+      long pause = own.get(i).last().timeMillis() - own.get(i - 1).last().timeMillis();
+      cutoff -= Math.max(0, pause - pauseMax);
+    }
     deleteExpired(session.reader, cutoff);
     for (TimelineHead head : session.archiver.archive.timelines()) {
       Timeline other = head.timeline();

@@ -158,6 +158,19 @@ final class ArchiverTest {
   }
 
   @Test
+  void leapInTimeDoesNotExpireTheArchive() throws IOException {
+    var config = new ArchiverConfig(SECOND, SECOND, 1 << 20, SECOND.multipliedBy(40), 2000);
+    var group = new ArchivedGroup(runtime, 1, archive, FIRST, config);
+    LogPoint early = LogPoint.ofIndex(group.write(1));
+    group.write(20);
+    runtime.advance(Duration.ofMinutes(5));
+    group.write(20);
+    assertThat(group.restore(reader, early).index()).isEqualTo(early.index());
+    group.write(80);
+    assertThatThrownBy(() -> group.restore(reader, early)).hasMessageContaining("oldest snapshot");
+  }
+
+  @Test
   void idleGroupRecoversFromFailedDeletion() {
     var group = new ArchivedGroup(runtime, 1, archive, FIRST, CONFIG.withRetention(SECOND));
     store.refusesDeletes = true;
