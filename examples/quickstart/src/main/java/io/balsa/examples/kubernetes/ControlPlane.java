@@ -125,18 +125,27 @@ final class ControlPlane implements AutoCloseable {
 
   /** Stops the API server, runs the action, and starts the API server again with the members of the given store. */
   void restartApiServer(Cluster store, Runnable whileStopped) {
-    BackgroundProgram old = program(KubernetesPrograms.API_SERVER);
+    var server = restart(KubernetesPrograms.API_SERVER, commands.apiServer(store), whileStopped);
+    awaitApi(server);
+    server.supervise();
+  }
+
+  /** Stops the controller manager, runs the action, and starts it again. Doesn't wait until it is ready. */
+  void restartControllerManager(Runnable whileStopped) {
+    restart(KubernetesPrograms.CONTROLLER_MANAGER, commands.controllerManager(), whileStopped)
+        .supervise();
+  }
+
+  private BackgroundProgram restart(String name, List<String> command, Runnable whileStopped) {
+    BackgroundProgram old = program(name);
     old.terminate();
     old.awaitExit();
     whileStopped.run();
     List<BackgroundProgram> group = groupOf(old);
-    BackgroundProgram server =
-        start(KubernetesPrograms.API_SERVER, commands.apiServer(store), group);
     synchronized (this) {
       group.remove(old);
     }
-    awaitApi(server);
-    server.supervise();
+    return start(name, command, group);
   }
 
   private synchronized List<BackgroundProgram> groupOf(BackgroundProgram program) {
@@ -218,6 +227,14 @@ final class ControlPlane implements AutoCloseable {
 
   ControlPlaneKeys keys() {
     return keys;
+  }
+
+  /** Returns the options with which balsactl is the store's user root. */
+  List<String> storeCertificates() {
+    return List.of(
+        "--cacert=" + keys.storeAuthority().certificate(),
+        "--cert=" + keys.storeRoot().certificate(),
+        "--key=" + keys.storeRoot().key());
   }
 
   Kubectl kubectl() {

@@ -17,8 +17,15 @@ import java.util.stream.Stream;
  * @param members the number of members of the store
  * @param nodes the number of simulated nodes
  * @param apiServerFlags additional flags of kube-apiserver
+ * @param storeFlags additional flags of the members
  */
-record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String> apiServerFlags) {
+record ControlPlaneSpec(
+    Path dir,
+    int port,
+    int members,
+    int nodes,
+    List<String> apiServerFlags,
+    List<String> storeFlags) {
   static final int MEMBERS = 3;
 
   private static final int STORE_OFFSET = 10;
@@ -30,18 +37,23 @@ record ControlPlaneSpec(Path dir, int port, int members, int nodes, List<String>
 
   ControlPlaneSpec {
     apiServerFlags = List.copyOf(apiServerFlags);
+    storeFlags = List.copyOf(storeFlags);
   }
 
   /** Returns a configuration with three members on ports that are currently free. */
   static ControlPlaneSpec onFreePorts(Path dir, int nodes, List<String> apiServerFlags) {
     int port = FreePorts.take(STORE_OFFSET + MEMBERS * Cluster.PORT_STEP).get(0);
-    return new ControlPlaneSpec(dir, port, MEMBERS, nodes, apiServerFlags);
+    return new ControlPlaneSpec(dir, port, MEMBERS, nodes, apiServerFlags, List.of());
+  }
+
+  ControlPlaneSpec withStoreFlags(String... flags) {
+    return new ControlPlaneSpec(dir, port, members, nodes, apiServerFlags, List.of(flags));
   }
 
   /** Issues the certificates of the store, and returns it. The control plane supervises its processes. */
   Cluster store(ServerProgram server, ControlPlaneKeys keys) {
     MutualTls tls = new MutualTls(keys.storeAuthority(), keys.storeRoot());
-    return layOut(Cluster.of(server)).tls(tls).flags(STORE_FLAGS).build();
+    return layOut(Cluster.of(server)).tls(tls).flags(STORE_FLAGS).flags(storeFlags).build();
   }
 
   private Cluster.Builder layOut(Cluster.Builder store) {

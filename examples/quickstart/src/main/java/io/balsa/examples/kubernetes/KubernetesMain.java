@@ -30,11 +30,12 @@ import picocli.CommandLine.Spec;
       "kubernetes [--nodes=N] [--members=N] [--port=P] [--dir=DIR] [--fresh] [-- API SERVER FLAGS]",
       "       kubernetes faults",
       "       kubernetes migrate",
-      "       kubernetes swap"
+      "       kubernetes swap",
+      "       kubernetes undo"
     },
     mixinStandardHelpOptions = true,
     version = "Balsa 0.1.0-SNAPSHOT",
-    subcommands = {FaultsCommand.class, MigrateCommand.class, SwapCommand.class},
+    subcommands = {FaultsCommand.class, MigrateCommand.class, SwapCommand.class, UndoCommand.class},
     footer = {
       "",
       "Needs kube-apiserver, kube-controller-manager, kube-scheduler and kubectl, and kwok for"
@@ -94,7 +95,8 @@ public final class KubernetesMain implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     validate();
     KubernetesPrograms programs = KubernetesPrograms.find();
-    ControlPlaneSpec spec = new ControlPlaneSpec(dir(), port, members, nodes, apiServerFlags);
+    ControlPlaneSpec spec =
+        new ControlPlaneSpec(dir(), port, members, nodes, apiServerFlags, List.of());
     Narrator narrator = new Narrator(System.out);
     try (FileChannel unused =
         Trees.lock(spec.dir(), "lock", "another control plane is running in " + spec.dir())) {

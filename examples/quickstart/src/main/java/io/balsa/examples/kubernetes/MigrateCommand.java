@@ -190,7 +190,7 @@ final class MigrateCommand implements Callable<Integer> {
     Path snapshot = plane.spec().dir().resolve("snapshot.db");
     List<String> save = new ArrayList<>(List.of("snapshot", "save", snapshot.toString()));
     save.add("--endpoints=" + plane.store().clientUrls());
-    save.addAll(certificates(plane));
+    save.addAll(plane.storeCertificates());
     var unused = Programs.run(balsa.tool(), save);
     target.restore(balsa.tool(), snapshot, "--standby");
     plane.startOtherStore(target);
@@ -202,15 +202,8 @@ final class MigrateCommand implements Callable<Integer> {
     List<String> options = new ArrayList<>();
     options.add("--from=" + plane.store().clientUrls());
     options.add("--endpoints=" + target.clientUrls());
-    options.addAll(certificates(plane));
+    options.addAll(plane.storeCertificates());
     return FinishingMigration.start(
         balsa.tool(), options, line -> narrator.step("balsactl", "%s", line));
-  }
-
-  private static List<String> certificates(ControlPlane plane) {
-    return List.of(
-        "--cacert=" + plane.keys().storeAuthority().certificate(),
-        "--cert=" + plane.keys().storeRoot().certificate(),
-        "--key=" + plane.keys().storeRoot().key());
   }
 }

@@ -31,6 +31,7 @@ import io.balsa.kv.ctl.lease.LockCommand;
 import io.balsa.kv.ctl.migrate.StandbyCommand;
 import io.balsa.kv.ctl.snapshot.HashKvCommand;
 import io.balsa.kv.ctl.snapshot.SnapshotCommand;
+import io.balsa.kv.ctl.undo.UndoCommand;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.HelpCommand;
@@ -52,6 +53,7 @@ final class CommandIndex {
           "diff",
           "tree",
           "audit",
+          "undo",
           "lease",
           "lock",
           "elect",
@@ -122,6 +124,7 @@ final class CommandIndex {
       case "compaction" -> CompactionCommand.class;
       case "diff" -> DiffCommand.class;
       case "tree" -> TreeCommand.class;
+      case "undo" -> UndoCommand.class;
       case "lease" -> LeaseCommand.class;
       case "lock" -> LockCommand.class;
       case "elect" -> ElectCommand.class;

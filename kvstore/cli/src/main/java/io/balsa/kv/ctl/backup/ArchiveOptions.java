@@ -82,6 +82,11 @@ public final class ArchiveOptions {
     return all.isEmpty() ? List.of(timeline(command, Moment.LATEST)) : all;
   }
 
+  /** Returns the timeline of {@code --timeline}, or else the given one. */
+  public TimelineReader timelineOr(CommandSpec command, String id) throws IOException {
+    return open(command).read(timeline.orElse(id));
+  }
+
   /** Returns a replay into a new temporary state. */
   public ArchiveReplay replay(CommandSpec command, TimelineReader source) throws IOException {
     return new ArchiveReplay(source, scratchState(command), position -> {});

@@ -1,6 +1,5 @@
 package io.balsa.kv.ctl.keys;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.RangeScan;
 import io.balsa.kv.ctl.client.Client;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -90,46 +88,22 @@ public final class DiffCommand implements Callable<Integer> {
   /** Merges the two ordered sequences of keys, and reads the values of those that differ. */
   private List<Change> compare(RangeScan before, RangeScan after) {
     List<Change> changes = new ArrayList<>();
-    KeyValue old = nextOrNull(before);
-    KeyValue current = nextOrNull(after);
-    while (old != null || current != null) {
-      int order =
-          old == null
-              ? 1
-              : current == null
-                  ? -1
-                  : ByteString.unsignedLexicographicalComparator()
-                      .compare(old.getKey(), current.getKey());
-      if (order != 0 || !isSame(old, current)) {
-        changes.add(
-            new Change(
-                order <= 0 ? read(old, before.revision()) : Optional.empty(),
-                order >= 0 ? read(current, after.revision()) : Optional.empty()));
-      }
-      old = order <= 0 ? nextOrNull(before) : old;
-      current = order >= 0 ? nextOrNull(after) : current;
-    }
+    KeyMerge.forEach(
+        List.of(before, after),
+        states -> {
+          Optional<KeyValue> old = states.get(0);
+          Optional<KeyValue> now = states.get(1);
+          if (!old.map(KeyValue::getModRevision).equals(now.map(KeyValue::getModRevision))) {
+            changes.add(
+                new Change(old.map(kv -> read(kv, before)), now.map(kv -> read(kv, after))));
+          }
+        });
     return changes;
   }
 
-  private static boolean isSame(@Nullable KeyValue old, @Nullable KeyValue current) {
-    return old != null && current != null && old.getModRevision() == current.getModRevision();
-  }
-
-  private static @Nullable KeyValue nextOrNull(RangeScan keys) {
-    return keys.hasNext() ? keys.next() : null;
-  }
-
-  private Optional<KeyValue> read(@Nullable KeyValue key, long revision) {
-    return key == null
-        ? Optional.empty()
-        : client
-            .store()
-            .kv()
-            .range(RangeRequest.newBuilder().setKey(key.getKey()).setRevision(revision).build())
-            .getKvsList()
-            .stream()
-            .findFirst();
+  private KeyValue read(KeyValue key, RangeScan scan) {
+    var request = RangeRequest.newBuilder().setKey(key.getKey()).setRevision(scan.revision());
+    return client.store().kv().range(request.build()).getKvs(0);
   }
 
   private static String describe(Change change, Printer printer) {

@@ -1,0 +1,148 @@
+package io.balsa.examples.kubernetes;
+
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.command.Narrator;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Trees;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+
+/** {@code kubernetes undo}. */
+@Command(
+    name = "undo",
+    description =
+        """
+        Deletes a namespace and brings it back with balsactl undo: from the store's history, and then from the archive. \
+        Fails if an object is missing, if the controllers don't continue, or if balsactl audit doesn't name the \
+        certificate. Deletes all its files at the end, unless it fails.\
+        """,
+    mixinStandardHelpOptions = true)
+final class UndoCommand implements Callable<Integer> {
+  /** The time for the garbage collector to delete objects again. */
+  private static final Duration CALM = Duration.ofSeconds(10);
+
+  private static final String DEFINITION =
+      """
+      apiVersion: apiextensions.k8s.io/v1
+      kind: CustomResourceDefinition
+      metadata: {name: carts.example.com}
+      spec:
+        group: example.com
+        scope: Namespaced
+        names: {plural: carts, kind: Cart}
+        versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+      """;
+
+  private final Narrator narrator = new Narrator(System.out);
+  private int replicas = 2;
+
+  @Override
+  public Integer call() {
+    KubernetesPrograms programs = KubernetesPrograms.find();
+    Path dir = Trees.temporary("balsa-undo-");
+    narrator.say("Bringing back a deleted namespace; logs are in " + dir);
+    String archive = dir.resolve("archive").toUri().toString();
+    var spec =
+        ControlPlaneSpec.onFreePorts(dir, 0, List.of())
+            .withStoreFlags("--balsa-backup-url=" + archive);
+    try (ControlPlane plane = ControlPlane.start(spec, programs, ServerProgram.balsa(), narrator)) {
+      createObjects(plane);
+      deleteAndUndo(plane, Optional.empty());
+      deleteAndUndo(plane, Optional.of(archive));
+      String audit =
+          Programs.run(
+              ServerProgram.balsa().tool(),
+              List.of("audit", "--from=" + archive, "--prefix=/registry/namespaces/shop"));
+      List<String> deletions = audit.lines().filter(line -> line.contains("delete")).toList();
+      deletions.forEach(line -> narrator.step("audit", "%s", line));
+      if (deletions.stream().filter(line -> line.contains(StoreUsers.API_SERVER)).count() != 2) {
+        throw new HarnessException("the audit doesn't name the certificate twice:\n" + audit);
+      }
+    }
+    Trees.delete(dir);
+    narrator.say("PASSED");
+    return 0;
+  }
+
+  private void createObjects(ControlPlane plane) {
+    plane.kubectl().apply(DEFINITION);
+    kubectl(plane, "create namespace shop");
+    kubectl(plane, "create secret generic password --from-literal=password=secret");
+    kubectl(plane, "create deployment web --image=web");
+    kubectl(plane, "expose deployment web --port=80");
+    kubectl(plane, "create deployment database --image=database");
+    kubectl(plane, "wait crd/carts.example.com --for=condition=Established");
+    // More objects than one transaction can write.
+    String cart =
+        "---\n{apiVersion: example.com/v1, kind: Cart, metadata: {name: c%d, namespace: shop}}\n";
+    plane
+        .kubectl()
+        .apply(IntStream.range(0, 150).mapToObj(cart::formatted).collect(Collectors.joining()));
+    addPod(plane);
+  }
+
+  private void deleteAndUndo(ControlPlane plane, Optional<String> archive) {
+    List<String> objects = objects(plane);
+    List<String> undo =
+        new ArrayList<>(
+            List.of("undo", "--kubernetes-namespace=shop", "--to=" + Instant.now(), "--yes"));
+    kubectl(plane, "delete namespace shop --timeout=3m");
+    narrator.step("delete", "%d of %d objects remain", objects(plane).size(), objects.size());
+    if (archive.isPresent()) {
+      long revision = plane.store().member(0).client().status().getHeader().getRevision();
+      narrator.step("compact", "%s", balsactl(plane, "compaction", Long.toString(revision)));
+      undo.add("--from=" + archive.get());
+    }
+    Runnable run =
+        () ->
+            balsactl(plane, undo.toArray(String[]::new))
+                .lines()
+                .filter(line -> !line.startsWith("+"))
+                .forEach(line -> narrator.step("undo", "%s", line));
+    plane.restartControllerManager(run);
+    addPod(plane);
+    Await.pause(CALM);
+    List<String> missing = new ArrayList<>(objects);
+    missing.removeAll(objects(plane));
+    if (!missing.isEmpty()) {
+      throw new HarnessException("missing or changed after the undo: " + missing);
+    }
+    narrator.step("check", "all %d objects have their old uid and data", objects.size());
+  }
+
+  /** Proves that the controllers work in the namespace. */
+  private void addPod(ControlPlane plane) {
+    replicas++;
+    kubectl(plane, "scale deployment/web --replicas=" + replicas);
+    kubectl(
+        plane, "wait deployment/web --timeout=3m --for=jsonpath={.status.replicas}=" + replicas);
+  }
+
+  private static List<String> objects(ControlPlane plane) {
+    String get =
+        "get deployments,replicasets,pods,services,secrets,serviceaccounts,carts --no-headers"
+            + " --output=custom-columns=:.kind,:.metadata.name,:.metadata.uid,:.data";
+    return kubectl(plane, get).replaceAll(" +", " ").lines().toList();
+  }
+
+  private static String kubectl(ControlPlane plane, String command) {
+    return plane.kubectl().run((command + " --namespace=shop").split(" ", -1));
+  }
+
+  private static String balsactl(ControlPlane plane, String... command) {
+    List<String> arguments = new ArrayList<>(List.of(command));
+    arguments.addAll(List.of("--endpoints=" + plane.store().clientUrls(), "--command-timeout=1m"));
+    arguments.addAll(plane.storeCertificates());
+    return Programs.run(ServerProgram.balsa().tool(), arguments).strip();
+  }
+}

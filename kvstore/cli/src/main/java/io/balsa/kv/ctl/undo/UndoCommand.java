@@ -1,0 +1,233 @@
+package io.balsa.kv.ctl.undo;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Iterators;
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.client.StoreErrors;
+import io.balsa.kv.ctl.backup.ArchiveOptions;
+import io.balsa.kv.ctl.backup.MomentConverter;
+import io.balsa.kv.ctl.client.Client;
+import io.balsa.kv.ctl.client.LineInput;
+import io.balsa.kv.ctl.keys.KeyMerge;
+import io.balsa.kv.ctl.output.ByteText;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.ctl.output.MessageJson;
+import io.balsa.kv.ctl.output.OutputFormats;
+import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.ctl.undo.UndoRules.Action;
+import io.balsa.kv.ctl.undo.UndoRules.OnConflict;
+import io.balsa.kv.ctl.undo.UndoRules.Step;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.LeaseTimeToLiveRequest;
+import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code balsactl undo}. */
+@Command(
+    name = "undo",
+    description = "Shows how keys differ from an earlier moment, and writes the old values back.",
+    footer = {
+      "",
+      """
+      A MOMENT is a revision, a time (2026-03-01T14:30:00Z) or an age (10m). The values come from the cluster's \
+      history, or with --from from its archive. A key has changed meanwhile if it was written after the preview or \
+      after --until; without --until, if it exists and has changed more than once. After an interruption, repeat the \
+      command with the revision that it has shown.\
+      """
+    })
+@OutputFormats({Printer.Format.simple, Printer.Format.json})
+public final class UndoCommand implements Callable<Integer> {
+  private static final int SORTED_KEYS_MAX = 500_000;
+  private static final int CACHED_LEASES_MAX = 100_000;
+
+  @Option(names = "--prefix", paramLabel = "PREFIX", description = "The keys with this prefix.")
+  private Optional<String> prefix = Optional.empty();
+
+  @Option(
+      names = "--kubernetes-namespace",
+      paramLabel = "NAME",
+      description = "Only this namespace and its objects, below --prefix (/registry/).")
+  private Optional<String> namespace = Optional.empty();
+
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = "MOMENT",
+      converter = MomentConverter.class,
+      description = "The last good moment.")
+  private Moment to = Moment.LATEST;
+
+  @Option(
+      names = "--until",
+      paramLabel = "MOMENT",
+      converter = MomentConverter.class,
+      description = "The end of the accident. Later changes aren't undone.")
+  private @Nullable Moment until;
+
+  @Option(names = "--values", description = "Also show values, which may be secret.")
+  private boolean showsValues;
+
+  @Option(names = "--dry-run", description = "Only show the difference.")
+  private boolean isDryRun;
+
+  @Option(names = "--yes", description = "Don't ask for confirmation.")
+  private boolean isConfirmed;
+
+  @ArgGroup(exclusive = false)
+  private @Nullable ArchiveOptions archive;
+
+  @Mixin private UndoRules rules = new UndoRules();
+  @Mixin private Client client = new Client();
+  @Spec private CommandSpec command = CommandSpec.create();
+
+  private final Map<Action, Long> counts = new EnumMap<>(Action.class);
+
+  @Override
+  public Integer call() throws IOException {
+    if (prefix.isEmpty() && namespace.isEmpty()) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS, "set --prefix or --kubernetes-namespace");
+    }
+    String start = prefix.orElse(KubernetesNamespace.DEFAULT_PREFIX);
+    start += namespace.isPresent() && !start.endsWith("/") ? "/" : "";
+    try (UndoPlan plan = new UndoPlan(SORTED_KEYS_MAX)) {
+      preview(start, plan);
+      if (plan.size() > 0 && (namespace.isPresent() || start.startsWith("/registry"))) {
+        client
+            .err()
+            .println(
+                "Stop every kube-controller-manager during the undo: it would replace objects that aren't back yet.");
+      }
+      if (!isDryRun) {
+        execute(plan);
+      }
+      return 0;
+    } catch (StatusRuntimeException e) {
+      if (StoreErrors.is(e, KvError.COMPACTED) && archive == null) {
+        throw new CtlException(
+            "the cluster's history doesn't reach back that far: read the archive with --from");
+      }
+      throw e;
+    }
+  }
+
+  private void preview(String start, UndoPlan plan) throws IOException {
+    KeySpan span = KeySpan.ofPrefix(ByteText.encode(start));
+    KeysAt old = read(span, to);
+    Optional<KeysAt> end = until == null ? Optional.empty() : Optional.of(read(span, until));
+    if (old.revision() < 1 || end.orElse(old).revision() < old.revision()) {
+      throw new CtlException(
+          CtlException.INVALID_ARGUMENTS, "--to must be positive and not later than --until");
+    }
+    KeysAt now = KeysAt.inHistory(client.store(), span, Moment.revision(0));
+    var only = namespace.map(name -> new KubernetesNamespace(start, name));
+    List<Iterator<KeyValue>> states = new ArrayList<>();
+    for (KeysAt at : Stream.concat(Stream.of(old, now), end.stream()).toList()) {
+      states.add(
+          Iterators.filter(
+              at.keys().iterator(), kv -> only.isEmpty() || only.get().contains(kv.getKey())));
+    }
+    Map<Long, Boolean> leases =
+        CacheBuilder.newBuilder().maximumSize(CACHED_LEASES_MAX).<Long, Boolean>build().asMap();
+    LongPredicate isAlive = id -> leases.computeIfAbsent(id, this::isAlive);
+    KeyMerge.forEach(states, key -> rules.decide(key, isAlive).ifPresent(step -> add(step, plan)));
+
+    StringJoiner text = new StringJoiner(", ").setEmptyValue("nothing to undo");
+    Map<String, Long> json = new LinkedHashMap<>(Map.of("revision", old.revision()));
+    counts.forEach((action, count) -> text.add(count + " " + action.text));
+    counts.forEach((action, count) -> json.put(action.name().toLowerCase(Locale.ROOT), count));
+    client.printer().print("back to revision " + old.revision() + ": " + text + "\n", json);
+  }
+
+  private KeysAt read(KeySpan span, Moment moment) throws IOException {
+    if (archive == null) {
+      return KeysAt.inHistory(client.store(), span, moment);
+    }
+    var status = client.store().admin().clusterStatus(ClusterStatusRequest.getDefaultInstance());
+    List<String> ids =
+        status.getMembersList().stream()
+            .map(member -> member.getDetails().getBackup().getTimeline())
+            .toList();
+    for (String id : archive.open(command).timelineIds()) {
+      if (ids.contains(id)) {
+        return KeysAt.inArchive(
+            archive.replay(command, archive.timelineOr(command, id)), span, moment);
+      }
+    }
+    throw new CtlException(
+        "the archive doesn't hold the history of this cluster: check --from and --endpoints");
+  }
+
+  private boolean isAlive(long lease) {
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
+    return client.store().leases().leaseTimeToLive(request).getTTL() >= 0;
+  }
+
+  private void add(Step step, UndoPlan plan) {
+    counts.merge(step.action(), 1L, Long::sum);
+    if (step.action().writes()) {
+      // In the order of creation, a namespace precedes its objects, and an owner its dependents.
+      plan.add(step.wanted().map(KeyValue::getCreateRevision).orElse(0L), UndoWriter.guarded(step));
+    }
+    Printer printer = client.printer();
+    String line = step.action().sign + " " + printer.text(step.key());
+    if (showsValues) {
+      line +=
+          Stream.of(step.current(), step.wanted())
+              .flatMap(Optional::stream)
+              .map(kv -> printer.summary(kv.getValue()))
+              .collect(Collectors.joining(" -> ", " = ", ""));
+    }
+    long lease = step.wanted().map(KeyValue::getLease).orElse(0L);
+    Map<String, Object> json = new LinkedHashMap<>();
+    json.put("action", step.action().name().toLowerCase(Locale.ROOT));
+    step.current().ifPresent(kv -> json.put("current", json(kv)));
+    step.wanted().ifPresent(kv -> json.put("wanted", json(kv)));
+    printer.print(line + (lease == 0 ? "" : " (with lease %016x)".formatted(lease)) + "\n", json);
+  }
+
+  private Object json(KeyValue kv) {
+    return MessageJson.of(showsValues ? kv : kv.toBuilder().clearValue().build(), false);
+  }
+
+  private void execute(UndoPlan plan) throws IOException {
+    if (counts.containsKey(Action.CONFLICT) && rules.onConflict == OnConflict.refuse) {
+      throw new CtlException(
+          "nothing was written, because keys (!) have changed meanwhile: set --on-conflict to skip or overwrite");
+    }
+    if (!isConfirmed && plan.size() > 0) {
+      client.err().printf("Write %d keys? [y/N] ", plan.size()).flush();
+      if (!new LineInput(client.in()).next().orElse("").matches("(?i)y|yes")) {
+        throw new CtlException(
+            CtlException.CANCELED, "nothing was written: answer y, or set --yes");
+      }
+    }
+    long written = new UndoWriter(client, rules.onConflict).write(plan);
+    client
+        .printer()
+        .print("wrote " + written + " of " + plan.size() + " keys\n", Map.of("written", written));
+  }
+}

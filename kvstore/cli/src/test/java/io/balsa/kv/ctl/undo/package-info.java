@@ -1,0 +1,4 @@
+@NullMarked
+package io.balsa.kv.ctl.undo;
+
+import org.jspecify.annotations.NullMarked;

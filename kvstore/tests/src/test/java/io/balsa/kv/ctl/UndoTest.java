@@ -1,0 +1,172 @@
+package io.balsa.kv.ctl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.proto.KeyValue;
+import io.balsa.kv.proto.LeaseGrantRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class UndoTest {
+  @TempDir private Path archive;
+  private Cluster cluster;
+  private StoreClient store;
+
+  @BeforeEach
+  void start() {
+    cluster =
+        Cluster.inProcess()
+            .size(1)
+            .flags(
+                List.of(
+                    "--max-txn-ops=4",
+                    "--max-request-bytes=10000",
+                    "--balsa-backup-url=" + archive.toUri()))
+            .start();
+    store = cluster.member(0).client();
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private long put(String value, String... keys) {
+    return Stream.of(keys).mapToLong(key -> store.put(key, value).join()).max().orElseThrow();
+  }
+
+  private List<KeyValue> keys() {
+    return store.kv().range(KeySpan.ALL.range().build()).getKvsList();
+  }
+
+  private String contents() {
+    return keys().stream()
+        .map(kv -> kv.getKey().toStringUtf8() + "=" + kv.getValue().toStringUtf8())
+        .collect(Collectors.joining(" "));
+  }
+
+  private Ctl ctl(String command, InputStream in) {
+    return Ctl.run(
+        in, Map.of(), List.of((command + " --endpoints=" + cluster.clientUrls()).split(" ", -1)));
+  }
+
+  private Ctl ctl(int exitCode, String command) {
+    Ctl result = ctl(command, InputStream.nullInputStream());
+    assertThat(result.exitCode()).as("%s", result).isEqualTo(exitCode);
+    return result;
+  }
+
+  /** Returns an input that confirms after the action has run. */
+  private static InputStream yesAfter(Runnable action) {
+    return new ByteArrayInputStream(new byte[] {'y', '\n'}) {
+      @Override
+      public synchronized int read(byte[] bytes, int offset, int length) {
+        action.run();
+        return super.read(bytes, offset, length);
+      }
+    };
+  }
+
+  @Test
+  void writesOnlyAfterConfirmationAndOnlyOnce() {
+    String undo = "undo --prefix=/ --to=" + put("old", "/a", "/b", "/same", "other");
+    store.delete("/a").join();
+    put("bad", "/b", "/new", "other");
+    assertThat(ctl(0, undo + " --dry-run").out())
+        .contains("+ /a", "~ /b", "= /new")
+        .doesNotContain("same", "other", "bad");
+    assertThat(ctl(0, undo + " --dry-run --values").out()).contains("\"bad\" -> \"old\"");
+    assertThat(ctl(0, undo + " --dry-run -w json").out())
+        .contains("\"action\":\"restore\"")
+        .doesNotContain("value");
+    ctl(CtlException.CANCELED, undo);
+    assertThat(contents()).isEqualTo("/b=bad /new=bad /same=old other=bad");
+
+    ctl(0, undo + " --yes");
+    assertThat(contents()).isEqualTo("/a=old /b=old /new=bad /same=old other=bad");
+    assertThat(ctl(0, undo + " --yes --delete-new").out()).contains("wrote 1 ");
+    assertThat(contents()).isEqualTo("/a=old /b=old /same=old other=bad");
+  }
+
+  @Test
+  void changesAfterTheAccidentAreConflicts() {
+    String undo = "undo --yes --prefix=/ --to=" + put("old", "/a", "/b", "/c", "/d", "/e");
+    store.delete("/a").join();
+    long end = put("bad", "/b", "/c", "/c", "/d");
+    put("fix", "/a", "/a", "/b", "/e");
+    store.delete("/d").join();
+    assertThat(ctl(1, undo).out()).contains("! /a", "! /b", "! /c", "+ /d", "~ /e");
+    undo += " --until=" + end;
+    assertThat(ctl(1, undo).out()).contains("! /a", "! /b", "~ /c", "! /d").doesNotContain("/e");
+    ctl(0, undo + " --on-conflict=skip");
+    assertThat(contents()).isEqualTo("/a=fix /b=fix /c=old /e=fix");
+    ctl(0, undo + " --on-conflict=overwrite");
+    assertThat(contents()).isEqualTo("/a=old /b=old /c=old /d=old /e=fix");
+  }
+
+  @Test
+  void changesAfterThePreviewAreConflicts() {
+    String undo = "undo --prefix=/ --to=" + put("old", "/a", "/b", "/c");
+    store.deletePrefix("/").join();
+    assertThat(ctl(undo, yesAfter(() -> put("new", "/a"))).err()).contains("stopped after 0 keys");
+    assertThat(ctl(undo + " --on-conflict=skip", yesAfter(() -> put("new", "/b"))).err())
+        .contains("skipped /b");
+    assertThat(contents()).isEqualTo("/a=new /b=new /c=old");
+  }
+
+  @Test
+  void keysReturnInOrderOfCreationDespiteLimitsAndCompaction() {
+    long to = put("x".repeat(6000), "/f", "/e", "/d", "/c", "/b", "/a");
+    store.deletePrefix("/").join();
+    Ctl result =
+        ctl("undo --prefix=/ --to=" + to, yesAfter(() -> ctl(0, "compaction " + (to + 1))));
+    assertThat(keys())
+        .as("%s", result)
+        .extracting(kv -> kv.getModRevision() - to)
+        .containsExactly(7L, 6L, 5L, 4L, 3L, 2L);
+  }
+
+  @Test
+  void keysKeepLiveLeasesAndLoseEndedOnesOnlyOnRequest() {
+    for (int id = 1; id <= 2; id++) {
+      store.leases().leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+      ctl(0, "put /" + id + " old --lease=" + id);
+    }
+    store.deletePrefix("/").join();
+    ctl(0, "lease revoke 2");
+    String undo = "undo --yes --prefix=/ --to=3";
+    assertThat(ctl(0, undo).out()).contains("x /2");
+    assertThat(keys()).extracting(KeyValue::getLease).containsExactly(1L);
+    ctl(0, undo + " --without-ended-leases");
+    assertThat(keys()).extracting(KeyValue::getLease).containsExactly(1L, 0L);
+    assertThat(ctl(0, undo + " --without-ended-leases").out()).contains("nothing to undo");
+  }
+
+  @Test
+  void compactedValuesComeOnlyFromTheClustersOwnArchive() {
+    String from = " --from=" + archive.toUri();
+    cluster.await(() -> Ctl.run("backup", "status", from.strip()).exitCode() == 0);
+    String undo = "undo --yes --prefix=/ --to=" + put("old", "/a");
+    ctl(0, "compaction " + put("bad", "/a"));
+    assertThat(ctl(1, undo).err()).contains("--from");
+    cluster.await(() -> ctl(undo + from, InputStream.nullInputStream()).exitCode() == 0);
+    assertThat(contents()).isEqualTo("/a=old");
+
+    cluster.close();
+    start(); // Another cluster with the same flags.
+    assertThat(ctl(1, undo + from).err()).contains("history of this cluster");
+  }
+}
