@@ -35,14 +35,25 @@ public final class Archive {
     return new Archive(store, envelope, Optional.of(executor));
   }
 
-  /** Returns all timelines in the order of their start. */
+  /** Returns all timelines in the order of their start. A parent precedes its children even if its clock was ahead. */
   public List<TimelineHead> timelines() throws IOException {
     List<TimelineHead> heads = new ArrayList<>();
     for (String id : timelineIds()) {
       heads.add(read(id).head());
     }
     heads.sort(Comparator.comparingLong(TimelineHead::startMillis));
-    return heads;
+    List<TimelineHead> ordered = new ArrayList<>();
+    while (!heads.isEmpty()) {
+      List<String> waiting = heads.stream().map(head -> head.timeline().id()).toList();
+      TimelineHead next =
+          heads.stream()
+              .filter(head -> head.timeline().parent().filter(waiting::contains).isEmpty())
+              .findFirst()
+              .orElse(heads.get(0));
+      heads.remove(next);
+      ordered.add(next);
+    }
+    return ordered;
   }
 
   /** Returns the ids of all timelines, also of those whose head is damaged or missing. */
@@ -85,7 +96,7 @@ public final class Archive {
     }
     List<TimelineHead> started =
         heads.stream().filter(head -> head.startMillis() <= timeMillis).toList();
-    TimelineHead chosen = heads.get(Math.max(0, started.size() - 1));
+    TimelineHead chosen = started.isEmpty() ? heads.get(0) : started.get(started.size() - 1);
     for (TimelineHead other : started) {
       if (!other.timeline().history().equals(chosen.timeline().history())
           || (!other.equals(chosen) && other.end().timeMillis() > chosen.startMillis())) {

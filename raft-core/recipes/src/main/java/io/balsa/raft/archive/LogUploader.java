@@ -45,7 +45,7 @@ final class LogUploader {
   /** Whether the head contradicts this log. It is remembered, because a compaction removes the evidence. */
   private volatile boolean isOtherLog;
 
-  /** A segment. Without a body, only the head moves to {@code last}, and the archive has a gap. */
+  /** A segment. Without a body, only the head moves to {@code last}, and the archive may have a gap. */
   private record Upload(long firstIndex, Position last, Bytes body) {}
 
   /** The entry with which the open segment will end. */
@@ -129,11 +129,8 @@ final class LogUploader {
           read(next),
           entries -> {
             if (entries.isEmpty()) {
-              logger.warn(
-                  "archive: entry {} was compacted before its upload; continuing with a new snapshot",
-                  next);
               seal(Bytes.EMPTY);
-              skipToState();
+              skipCompacted();
             } else {
               entries.stream().limit(index - next + 1).forEach(this::append);
               readThrough(index, onReached);
@@ -171,12 +168,34 @@ final class LogUploader {
     }
   }
 
-  /** Continues after the current state, as soon as the store has accepted all earlier entries. */
-  private void skipToState() {
+  /**
+   * Waits until the store has accepted all earlier entries. Another leader may have uploaded the compacted ones: the head
+   * lags behind the segments after a crash or a late put.
+   */
+  private void skipCompacted() {
     if (!queue.isEmpty() || session.archiver.hasSuccessor()) { // whose log may be longer
-      pause(this::skipToState);
+      pause(this::skipCompacted);
       return;
     }
+    long last = sealed.index();
+    session.then(
+        "find the end of the archive",
+        session.blocking(() -> session.reader.endAfter(last)),
+        end -> {
+          if (end.isPresent()) {
+            enqueue(end.get(), Bytes.EMPTY);
+            poll();
+          } else {
+            logger.warn(
+                "archive: entry {} was compacted before its upload; continuing with a new snapshot",
+                last + 1);
+            skipToState();
+          }
+        },
+        this::skipCompacted);
+  }
+
+  private void skipToState() {
     session.then(
         READ,
         node.queryApplied(Position::of),

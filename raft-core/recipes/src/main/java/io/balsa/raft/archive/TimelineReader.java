@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -96,6 +97,20 @@ public final class TimelineReader {
       }
     }
     return List.copyOf(runs);
+  }
+
+  /** Returns the end of the last segment, if that is intact and ends after the index. */
+  Optional<Position> endAfter(long index) throws IOException {
+    List<ArchivedObject> runs = runs(index);
+    if (runs.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      var entries = archive.get(runs.get(runs.size() - 1).name(), ObjectCodec::segment).entries();
+      return Optional.of(Position.of(entries.get(entries.size() - 1)));
+    } catch (ArchiveException e) {
+      return Optional.empty();
+    }
   }
 
   static LogPoint reach(LogPoint from, List<ArchivedObject> runs) {
