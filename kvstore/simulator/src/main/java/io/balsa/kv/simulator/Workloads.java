@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator;
 
+import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
 import io.balsa.kv.simulator.fault.Faults;
@@ -56,7 +57,7 @@ final class Workloads {
           // Clients that exclude others.
           sometimes("auth", 18, AuthWorkload::new).alone().excluding("space", "greedy", "rates"),
           sometimes("space", 10, SpaceWorkload::new).alone().excluding("greedy", "prefixes"),
-          sometimes("greedy", 7, GreedyWorkload::new).alone(),
+          sometimes("greedy", 7, GreedyWorkload::new).alone().excluding("archive"),
 
           // Clients.
           sometimes("keys", 65, KeysWorkload::new),
@@ -78,7 +79,9 @@ final class Workloads {
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("short-terms", 15, ShortTerms::new),
-          sometimes("force-new-cluster", 5, ForcedCluster::new));
+          sometimes("force-new-cluster", 5, ForcedCluster::new),
+          // Last, so that its checks include the timeline of a forced cluster.
+          sometimes("archive", 30, ArchiveWorkload::new));
 
   record Choice(
       String name,

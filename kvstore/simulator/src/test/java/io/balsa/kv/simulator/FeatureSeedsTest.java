@@ -2,6 +2,7 @@ package io.balsa.kv.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
 import io.balsa.kv.simulator.lease.ShortTerms;
@@ -41,5 +42,27 @@ final class FeatureSeedsTest {
             "lease expired in short terms",
             "lock granted",
             "leader observed");
+  }
+
+  @Test
+  void secondSiteContinuesTheArchivedHistory() {
+    Set<String> reached = new TreeSet<>();
+    for (long seed : new long[] {1, 23}) {
+      try (World world = new World(seed)) {
+        StoreRun run = new StoreRun(world, RunScope.FULL);
+        run.add(new LivenessOracle(run));
+        run.add(new LeaseWorkload(run));
+        run.add(new ArchiveWorkload(run));
+        run.execute();
+        reached.addAll(world.reached().keySet());
+      }
+    }
+    assertThat(reached)
+        .contains(
+            "moment restored",
+            "archive expired",
+            "archive followed",
+            "archive's standby promoted",
+            "cluster restored from the archive");
   }
 }

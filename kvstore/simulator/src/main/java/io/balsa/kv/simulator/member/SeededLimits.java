@@ -14,6 +14,8 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.StateLimits;
 import io.balsa.kv.state.store.StoreFactory;
 import io.balsa.kv.watch.WatchConfig;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.testkit.world.World;
 import java.nio.file.Path;
@@ -65,7 +67,7 @@ final class SeededLimits {
         "--compact-hash-check-time=" + choose("comparison pause", 10, 1, 2) + "s");
   }
 
-  Tuning tuning(StoreFactory stores) {
+  Tuning tuning(StoreFactory stores, Optional<ObjectStore> bucket) {
     return new Tuning() {
       @Override
       public RaftConfig.Builder raft(RaftConfig.Builder config) {
@@ -90,6 +92,22 @@ final class SeededLimits {
       @Override
       public LeaseConfig leases(LeaseConfig config) {
         return tuneLeases(config);
+      }
+
+      @Override
+      public ObjectStore objectStore(ObjectStore store) {
+        return bucket.orElseThrow();
+      }
+
+      @Override
+      public ArchiverConfig archiver(ArchiverConfig usual) {
+        return new ArchiverConfig(
+            Duration.ofMillis(choose("uploads", usual.uploadInterval().toMillis(), 100, 300)),
+            Duration.ofMillis(
+                choose("archived snapshots", usual.snapshotInterval().toMillis(), 500, 2000)),
+            choose("archived log", usual.snapshotLogBytes(), KIB),
+            usual.retention(),
+            (int) choose("upload buffer", usual.bufferBytes(), 16 * KIB));
       }
 
       @Override

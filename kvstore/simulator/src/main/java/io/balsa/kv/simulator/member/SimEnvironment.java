@@ -47,7 +47,7 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   }
 
   Tuning tuning() {
-    return limits.tuning(new HeapStore.Factory(disk, this));
+    return limits.tuning(new HeapStore.Factory(disk, this), member.machines.bucket);
   }
 
   Optional<LogStore> openedLog() {

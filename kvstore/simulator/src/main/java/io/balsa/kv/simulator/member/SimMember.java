@@ -3,6 +3,7 @@ package io.balsa.kv.simulator.member;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.engine.Engine;
+import io.balsa.kv.maintenance.snapshot.StateSource;
 import io.balsa.kv.server.MemberRestorer;
 import io.balsa.kv.server.config.Flags;
 import io.balsa.kv.server.directory.DataDirectory;
@@ -196,6 +197,24 @@ public final class SimMember {
   /** Like {@link #restore(byte[], boolean, List)}, with {@code --bump-revision}. */
   public CompletableFuture<MemberRestorer.Result> restore(
       byte[] snapshot, boolean standby, List<SimMember> cluster, long bump) {
+    return restore(
+        standby,
+        cluster,
+        Optional.of(bump),
+        (restorer, options) -> restoreFile(restorer, snapshot, options));
+  }
+
+  /** Runs {@code balsactl backup restore} for a cluster of one member, with the default increase of the revision. */
+  public CompletableFuture<MemberRestorer.Result> restore(StateSource source, boolean standby) {
+    return restore(
+        standby,
+        List.of(this),
+        Optional.empty(),
+        (restorer, options) -> restorer.run(source, options));
+  }
+
+  private CompletableFuture<MemberRestorer.Result> restore(
+      boolean standby, List<SimMember> cluster, Optional<Long> bump, Restore restore) {
     MemberRestorer.Options options =
         new MemberRestorer.Options(
             name,
@@ -205,7 +224,7 @@ public final class SimMember {
             Optional.of(DATA_DIR),
             Optional.empty(),
             standby,
-            Optional.of(bump),
+            bump,
             Optional.empty(),
             false,
             (bytes, total) -> {});
@@ -214,25 +233,32 @@ public final class SimMember {
     SimEnvironment environment = new SimEnvironment(this, tool);
     CompletableFuture<MemberRestorer.Result> result =
         CompletableFuture.supplyAsync(
-            () -> runRestore(environment, snapshot, options), tool::spawn);
+            () -> {
+              try {
+                return restore.run(new MemberRestorer(environment, environment.tuning()), options);
+              } catch (IOException e) {
+                throw new CompletionException(e);
+              }
+            },
+            tool::spawn);
     tool.onCrash(() -> result.cancel(false));
     return result.whenCompleteAsync(
         (done, failure) -> tool.crash(), exit -> machines.world.after(0, exit));
   }
 
+  private interface Restore {
+    MemberRestorer.Result run(MemberRestorer restorer, MemberRestorer.Options options)
+        throws IOException;
+  }
+
   /** The tool reads the snapshot from a real file. */
-  private static MemberRestorer.Result runRestore(
-      SimEnvironment environment, byte[] snapshot, MemberRestorer.Options options) {
+  private static MemberRestorer.Result restoreFile(
+      MemberRestorer restorer, byte[] snapshot, MemberRestorer.Options options) throws IOException {
+    Path file = Files.createTempFile("balsa-simulator", ".db");
     try {
-      Path file = Files.createTempFile("balsa-simulator", ".db");
-      try {
-        return new MemberRestorer(environment, environment.tuning())
-            .run(Files.write(file, snapshot), options);
-      } finally {
-        Files.delete(file);
-      }
-    } catch (IOException e) {
-      throw new CompletionException(e);
+      return restorer.run(Files.write(file, snapshot), options);
+    } finally {
+      Files.delete(file);
     }
   }
 

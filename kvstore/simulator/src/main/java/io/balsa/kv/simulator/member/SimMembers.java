@@ -1,11 +1,13 @@
 package io.balsa.kv.simulator.member;
 
 import io.balsa.kv.simulator.peer.PeerPorts;
+import io.balsa.raft.archive.ObjectStore;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -15,6 +17,7 @@ public final class SimMembers {
   final World world;
   final PeerPorts peerPorts;
   final SeededLimits limits;
+  Optional<ObjectStore> bucket = Optional.empty();
   private final SimNetwork network;
   private final List<SimMember> all = new ArrayList<>();
   private final List<MemberListener> listeners = new CopyOnWriteArrayList<>();
@@ -60,6 +63,11 @@ public final class SimMembers {
     return members.stream()
         .map(member -> member.name() + "=" + member.peerUrl())
         .collect(Collectors.joining(","));
+  }
+
+  /** Sets the store that any {@code --balsa-backup-url} of these machines leads to. */
+  public void setBucket(ObjectStore store) {
+    bucket = Optional.of(store);
   }
 
   public void addListener(MemberListener listener) {

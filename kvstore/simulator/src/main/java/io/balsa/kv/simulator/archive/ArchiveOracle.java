@@ -1,0 +1,201 @@
+package io.balsa.kv.simulator.archive;
+
+import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.simulator.archive.Recording.Content;
+import io.balsa.kv.simulator.archive.Recording.Step;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.ReadView;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.archive.TimelineReader.Interval;
+import io.balsa.raft.testkit.world.SimProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SplittableRandom;
+
+/** Compares what the archive offers with what the clusters have applied, and with what it has offered before. */
+final class ArchiveOracle {
+  static final String RESTORES = "RestoreEqualsHistory";
+
+  private final StoreRun run;
+  private final SplittableRandom random;
+  private final long retentionMillis;
+  private final Map<String, Recording> timelines = new LinkedHashMap<>();
+  private final Map<String, List<Interval>> offered = new HashMap<>();
+  final SimObjectStore bucket;
+  final Archive archive;
+
+  /** By the fastest clock, the moments before this time have expired. */
+  private long cutoffMillis;
+
+  /** The last entry that a compaction may have kept from the archive. */
+  private long compactedIndex;
+
+  ArchiveOracle(StoreRun run, long retentionMillis) {
+    this.run = run;
+    this.random = run.world().random("moments");
+    this.retentionMillis = retentionMillis;
+    this.bucket = new SimObjectStore(run, this::onCall);
+    this.archive = new Archive(bucket, Optional.empty());
+  }
+
+  private void onCall(SimProcess caller) {
+    cutoffMillis = Math.max(cutoffMillis, caller.currentTimeMillis() - retentionMillis);
+    run.cluster().members().stream()
+        .filter(member -> member.name().equals(caller.host()))
+        .flatMap(member -> member.engine().stream())
+        .map(Engine::context)
+        .forEach(
+            member -> noteCompaction(member.node().status(), member.state().timeline().getId()));
+  }
+
+  private void noteCompaction(NodeStatus node, String timeline) {
+    long compacted = node.firstIndex() - 1;
+    try {
+      // The archiver then skips to its current state.
+      boolean isBehind =
+          compacted > 0
+              && !timeline.isEmpty()
+              && archive.read(timeline).segments(compacted - 1).isEmpty();
+      compactedIndex = Math.max(compactedIndex, isBehind ? node.lastIndex() : compacted);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  List<String> flags() {
+    return List.of(
+        "--balsa-backup-url=file:///archive", "--balsa-backup-retention=" + retentionMillis + "ms");
+  }
+
+  /** Notes the cluster's timeline. A restored cluster carries its parent's id until it begins its own. */
+  void register(Recording cluster) {
+    String id = cluster.state.timeline().getId();
+    if (!id.isEmpty()) {
+      timelines.putIfAbsent(id, cluster);
+    }
+  }
+
+  /** Returns the intervals as of the last check. */
+  List<Interval> offered(String timeline) {
+    return offered.getOrDefault(timeline, List.of());
+  }
+
+  Optional<String> lag(Recording cluster, long index) {
+    String id = cluster.state.timeline().getId();
+    return cluster.equals(timelines.get(id))
+            && offered(id).stream().anyMatch(part -> part.last().index() >= index)
+        ? Optional.empty()
+        : Optional.of(
+            "the cluster has no timeline of its own with entry " + index + ": " + offered(id));
+  }
+
+  /** Returns whether the entries after this one may be missing for a good reason. */
+  boolean mayLoseAfter(Step step) {
+    return step.index() < compactedIndex || step.timeMillis() <= cutoffMillis;
+  }
+
+  /** Checks the listing of each timeline, and restores this many moments of it. */
+  void check(int moments) {
+    for (String id : timelines.keySet()) {
+      try {
+        TimelineReader reader = archive.read(id);
+        List<Interval> parts = new ArrayList<>(reader.intervals());
+        // A late put can revive a part of what has expired.
+        while (parts.size() > 1 && parts.get(1).first().timeMillis() <= cutoffMillis) {
+          parts.remove(0);
+        }
+        checkListing(offered(id), parts);
+        offered.put(id, parts);
+        for (int i = 0; i < moments && !parts.isEmpty(); i++) {
+          checkRestore(reader, parts.get(random.nextInt(parts.size())));
+        }
+      } catch (IOException e) {
+        throw run.violation(RESTORES, "%s is offered, but %s", offered(id), e);
+      }
+    }
+  }
+
+  private void checkListing(List<Interval> before, List<Interval> now) {
+    for (Interval old : before) {
+      LogPoint start =
+          now.stream()
+              .filter(part -> part.last().index() >= old.last().index())
+              .map(Interval::first)
+              .findFirst()
+              .orElse(LogPoint.LATEST);
+      if (start.index() > old.first().index()) {
+        run.reach("archive expired");
+        run.check(
+            start.timeMillis() <= cutoffMillis, "RetentionHolds", "%s has become %s", before, now);
+      }
+    }
+    // The segments before the newest snapshot may still be on their way.
+    for (int i = 1; i < now.size(); i++) {
+      if (now.get(i).last().index() > now.get(i).first().index()) {
+        run.reach("archive with a gap");
+        run.check(
+            now.get(i - 1).last().index() < compactedIndex,
+            "NoGapWithoutCause",
+            "%s, but no compaction explains a gap after entry %d",
+            now,
+            compactedIndex);
+      }
+    }
+  }
+
+  private void checkRestore(TimelineReader reader, Interval part) throws IOException {
+    Recording cluster = Objects.requireNonNull(timelines.get(reader.id()));
+    long index = random.nextLong(part.first().index(), part.last().index() + 1);
+    Step step = cluster.at(index);
+    long time = Math.max(step.timeMillis(), part.first().timeMillis());
+    try (KvStateMachine state = Recording.emptyState()) {
+      ArchiveReplay replay = new ArchiveReplay(reader, state, point -> {});
+      if (random.nextInt(3) == 0) {
+        replay.restore(Moment.revision(step.content().revision()));
+        compare(RESTORES, replay.revision(), step.content().revision());
+        step = cluster.at(replay.position().index());
+      } else if (random.nextBoolean() && time < part.last().timeMillis()) {
+        replay.restore(Moment.time(time));
+        step = cluster.atTime(time);
+      } else {
+        replay.restore(Moment.index(index));
+      }
+      compare(RESTORES, Content.of(state), step.content());
+      compare(RESTORES, Checkpoint.of(state).hash(), step.hash());
+      if (replay.revision() <= run.cluster().history().revision()) {
+        compareKeys(RESTORES, state, replay.revision());
+      }
+      run.reach("moment restored");
+    }
+  }
+
+  /** Compares the current keys with a revision of the run's cluster. */
+  void compareKeys(String property, KvStateMachine state, long revision) {
+    KeySpan all = KeySpan.ofPrefix("");
+    try (ReadView view = state.view()) {
+      compare(
+          property,
+          view.range(all.range().build()).getKvsList(),
+          run.cluster().history().range(all.key(), all.end(), revision));
+    }
+  }
+
+  void compare(String property, Object found, Object expected) {
+    run.check(found.equals(expected), property, "found %s instead of %s", found, expected);
+  }
+}

@@ -1,0 +1,94 @@
+package io.balsa.kv.simulator.archive;
+
+import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.proto.command.FollowedAuth;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
+import io.balsa.kv.state.KvStateConfig;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.model.Entry;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** The state of a cluster after each command, from a further state machine that applies one command at a time. */
+final class Recording implements MemberListener {
+  KvStateMachine state = emptyState();
+  private final NavigableMap<Long, Step> steps = new TreeMap<>();
+  private final Runnable onStep;
+
+  record Step(long index, long timeMillis, long hash, Content content) {}
+
+  /** What a standby shares with its source. */
+  record Content(long revision, long compacted, List<String> leases, FollowedAuth auth) {
+    static Content of(KvStateMachine state) {
+      return new Content(
+          state.events().currentRevision(),
+          Math.max(0, state.events().compactedRevision()),
+          state.leases().all().stream()
+              .map(lease -> lease.id() + ": " + lease.grantedTtlSeconds() + " s")
+              .toList(),
+          state.auth().toFollowed());
+    }
+  }
+
+  Recording(Runnable onStep) {
+    this.onStep = onStep;
+  }
+
+  static KvStateMachine emptyState() {
+    return KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
+  }
+
+  @Override
+  public void onApplying(MemberProcess process, List<Entry> commands) {
+    for (Entry entry : commands) {
+      if (steps.isEmpty()) {
+        state = copy(process.engine().orElseThrow().context().state());
+      }
+      if (entry.index() > lastIndex()) {
+        var unused = state.applyAll(List.of(entry), entry.id());
+        steps.put(
+            entry.index(),
+            new Step(
+                entry.index(), entry.timeMillis(), Checkpoint.of(state).hash(), Content.of(state)));
+        onStep.run();
+      }
+    }
+  }
+
+  /** Reads the rows, because a capture would write to the member's disk. */
+  private static KvStateMachine copy(KvStateMachine initial) {
+    StoreWrites writes = new StoreWrites();
+    try (StoreSnapshot rows = initial.retain().snapshot();
+        StoreCursor cursor = rows.uncachedCursor(new byte[1], new byte[] {-1})) {
+      while (cursor.next()) {
+        writes.put(cursor.key(), cursor.value());
+      }
+    }
+    HeapStore store = new HeapStore();
+    store.write(writes);
+    return KvStateMachine.on(store, KvStateConfig.DEFAULT);
+  }
+
+  long lastIndex() {
+    return state.lastApplied().index();
+  }
+
+  Step at(long index) {
+    return Objects.requireNonNull(steps.floorEntry(index)).getValue();
+  }
+
+  /** Returns the last command through this time. */
+  Step atTime(long millis) {
+    return steps.descendingMap().values().stream()
+        .filter(step -> step.timeMillis() <= millis)
+        .findFirst()
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,228 @@
+package io.balsa.kv.simulator.archive;
+
+import static io.balsa.raft.testkit.world.World.MILLI;
+import static io.balsa.raft.testkit.world.World.SECOND;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.backup.ArchiveFollower;
+import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedState;
+import io.balsa.kv.backup.Moment;
+import io.balsa.kv.call.Rpc;
+import io.balsa.kv.maintenance.snapshot.StateSource;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.command.CommandDone;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.StandbyPosition;
+import io.balsa.kv.simulator.archive.Recording.Content;
+import io.balsa.kv.simulator.client.Clients;
+import io.balsa.kv.simulator.client.Reply;
+import io.balsa.kv.simulator.client.SimClient;
+import io.balsa.kv.simulator.member.SimMember;
+import io.balsa.kv.simulator.member.SimMembers;
+import io.balsa.kv.simulator.run.Phase;
+import io.balsa.kv.simulator.run.StoreRun;
+import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineReader.Interval;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletionException;
+
+/** A cluster of one member that is restored from the archive, or follows it and is promoted. It uses the same bucket. */
+final class SecondSite {
+  private static final String FOLLOWS = "StandbyFollowsItsSource";
+  private static final String BRANCHES = "NewTimeline";
+
+  private final StoreRun run;
+  private final ArchiveOracle oracle;
+  private final Recording source;
+  private final Recording recording = new Recording(this::onStep);
+  private final SplittableRandom random;
+  private final SimMember machine;
+  private final SimClient client;
+
+  /** The source's timeline, and the last of its entries that this site has. */
+  private String parent = "";
+
+  private long index;
+  private boolean isStandby;
+  private boolean isFollowing;
+  private boolean hasBranched;
+
+  SecondSite(StoreRun run, ArchiveOracle oracle, Recording source) {
+    this.run = run;
+    this.oracle = oracle;
+    this.source = source;
+    this.random = run.world().random("second site");
+    SimMembers site = new SimMembers(run.world());
+    Clients clients = new Clients(run.world(), site::all);
+    site.setBucket(oracle.bucket);
+    site.addListener(clients);
+    site.addListener(recording);
+    this.machine = site.create("second");
+    this.client = clients.create("follower");
+  }
+
+  /** Blocks until a random moment is restored. The bucket may fail, and the moment may expire meanwhile. */
+  private void restore() {
+    while (machine.identity().isEmpty()) {
+      run.awaitNone(() -> oracle.lag(source, 1));
+      parent = source.state.timeline().getId();
+      Interval part = oracle.offered(parent).get(oracle.offered(parent).size() - 1);
+      index = random.nextLong(part.first().index(), part.last().index() + 1);
+      boolean mayFail = run.phase() == Phase.FAULTS;
+      var state =
+          new ArchivedState(
+              oracle.archive, oracle.archive.read(parent), Moment.index(index), point -> {});
+      try {
+        run.await(machine.restore(state, isStandby));
+      } catch (CompletionException e) {
+        run.check(
+            e.getCause() instanceof IOException
+                && (mayFail || oracle.mayLoseAfter(source.at(index))),
+            ArchiveOracle.RESTORES,
+            "%s",
+            e);
+        run.sleep(200 * MILLI);
+      }
+    }
+    List<String> flags = new ArrayList<>(oracle.flags());
+    flags.addAll(List.of("--client-cert-auth", "--snapshot-catchup-entries=5000"));
+    machine.start(flags);
+  }
+
+  /** Blocks during the restore. */
+  void startStandby() {
+    isStandby = true;
+    isFollowing = true;
+    restore();
+    for (int i = run.clients(random.nextInt(1, 3)); i > 0; i--) {
+      run.world().newProcess("follower" + i).spawn(this::follow);
+    }
+    // The source's last revisions then never arrive.
+    run.after(random.nextLong(20 * SECOND), () -> isFollowing = false);
+  }
+
+  private void follow() {
+    send(FollowedChanges.getDefaultInstance()); // The recording begins with the first command.
+    while (isFollowing && !hasBranched) {
+      StandbyPosition start = recording.state.standby().orElseThrow();
+      try (KvStateMachine scratch = Recording.emptyState()) {
+        var replay = new ArchiveReplay(oracle.archive.read(parent), scratch, point -> {});
+        var follower = new ArchiveFollower(replay, start, this::send);
+        while (isFollowing && random.nextInt(10) > 0) {
+          poll(follower);
+        }
+      } catch (ArchiveException e) {
+        run.check(oracle.mayLoseAfter(source.at(start.getIndex())), FOLLOWS, "%s", e);
+        isFollowing = false;
+      } catch (SimObjectStore.Unavailable e) {
+        run.sleep(200 * MILLI);
+      } catch (IOException e) {
+        throw run.violation(FOLLOWS, "%s", e);
+      }
+    }
+  }
+
+  private void poll(ArchiveFollower follower) throws IOException {
+    try {
+      follower.poll(run.now() / MILLI);
+      run.reach("archive followed");
+    } catch (SimObjectStore.Unavailable e) {
+      run.reach("poll repeated");
+    }
+    run.sleep(random.nextLong(SECOND));
+  }
+
+  /** Blocks until the standby has the changes or is promoted. A copy arrives later. */
+  private void send(FollowedChanges changes) {
+    if (random.nextInt(12) == 0) {
+      run.after(random.nextLong(10 * MILLI), this::cutPower);
+    }
+    for (int attempt = 0; ; attempt++) {
+      Reply<CommandDone> reply = run.await(client.call(Rpc.FOLLOW, changes));
+      if (reply.isOk() || reply.is(KvError.NOT_STANDBY)) {
+        break;
+      }
+      run.check(attempt < 100, FOLLOWS, "%s", reply);
+      run.sleep(100 * MILLI);
+    }
+    run.after(
+        random.nextLong(2 * SECOND),
+        () -> client.call(Rpc.FOLLOW, changes, Duration.ofSeconds(1), reply -> {}));
+  }
+
+  private void cutPower() {
+    machine.losePower();
+    machine.restart();
+  }
+
+  Optional<String> lag(long dueIndex) {
+    return isFollowing && (index < dueIndex || !machine.isUp())
+        ? Optional.of("the standby is at entry " + index)
+        : Optional.empty();
+  }
+
+  private void onStep() {
+    oracle.register(recording);
+    Content content = Content.of(recording.state);
+    Optional<StandbyPosition> position = recording.state.standby();
+    if (position.isPresent()) {
+      index = position.get().getIndex();
+      oracle.compareKeys(FOLLOWS, recording.state, content.revision());
+      oracle.compare(FOLLOWS, content, source.at(index).content());
+    } else if (!hasBranched) {
+      hasBranched = true;
+      run.check(
+          content.compacted() > run.cluster().history().revision(),
+          "NoRevisionReused",
+          "the second site continues with %s",
+          content);
+      oracle.compareKeys(BRANCHES, recording.state, source.at(index).content().revision());
+    }
+  }
+
+  /** Blocks until the site has archived a write in a timeline of its own. */
+  void takeOver() {
+    if (isStandby) {
+      send(FollowedChanges.newBuilder().setPromoteBump(StateSource.USUAL_BUMP).build());
+      isFollowing = false;
+    } else {
+      restore();
+    }
+    run.after(random.nextLong(SECOND), this::cutPower);
+    run.awaitNone(() -> oracle.lag(recording, 1));
+    run.await(
+        client.call(
+            Rpc.PUT, PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("second")).build()));
+    long written = recording.lastIndex();
+    run.awaitNone(() -> oracle.lag(recording, written));
+    try {
+      Timeline expected =
+          oracle
+              .archive
+              .read(parent)
+              .head()
+              .timeline()
+              .branch(recording.state.timeline().getId(), index);
+      oracle.compare(BRANCHES, oracle.archive.read(expected.id()).head().timeline(), expected);
+      run.check(
+          !oracle.archive.readLatest().id().equals(parent),
+          BRANCHES,
+          "the parent counts as the latest of %s",
+          oracle.archive.timelines());
+    } catch (ArchiveException e) {
+      throw run.violation(BRANCHES, "%s", e);
+    } catch (IOException ambiguous) {
+      run.reach("concurrent timelines");
+    }
+    run.reach(isStandby ? "archive's standby promoted" : "cluster restored from the archive");
+  }
+}
