@@ -34,6 +34,7 @@ import picocli.CommandLine.Option;
     },
     footerHeading = "%nFigures:%n",
     footer = {
+      "  PUTS/S     acknowledged puts; those to a killed member fail (target: at least 750)",
       "  LOST S     age of the oldest acknowledged put that the restore lacks (target: at most 2)",
       "  RESTORE S  seconds to restore the members in turn, and to start them",
       "  CPU µS     CPU time of all members per put; ×CPU is the ratio (target: at most 1.1)",
@@ -125,6 +126,7 @@ public final class BackupCommand extends BenchCommand {
               .after(cluster -> prelude(name, cluster, storage));
       report.add(row.with("case", name));
       expect(row.figure("lostSeconds").orElseThrow() <= 2, "LOST S of " + name);
+      expect(row.figure("perSecond").orElseThrow() >= 750, "PUTS/S of " + name);
     }
   }
 
