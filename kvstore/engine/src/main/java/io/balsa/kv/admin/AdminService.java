@@ -3,6 +3,7 @@ package io.balsa.kv.admin;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.api.KvException;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.Rpc;
@@ -57,13 +58,23 @@ final class AdminService {
 
   private CompletableFuture<ClusterStatusResponse> clusterStatus(
       ClusterStatusRequest request, Call call) {
-    return collector
-        .status()
-        .thenApply(
-            status ->
-                status.toBuilder()
-                    .setHeader(header(context.state().events().currentRevision()))
-                    .build());
+    Caller caller = call.caller();
+    return collector.status().thenApply(status -> shownTo(caller, status.toBuilder()));
+  }
+
+  /** An archive's errors can name its location and the account, which only root may learn. */
+  private ClusterStatusResponse shownTo(
+      @Nullable Caller caller, ClusterStatusResponse.Builder status) {
+    try {
+      context.requireRoot(caller);
+    } catch (KvException denied) {
+      for (var member : status.getMembersBuilderList()) {
+        if (!member.getDetails().getBackup().getError().isEmpty()) {
+          member.getDetailsBuilder().getBackupBuilder().setError("only root may see the reason.");
+        }
+      }
+    }
+    return status.setHeader(header(context.state().events().currentRevision())).build();
   }
 
   private CompletableFuture<MoveLeaderResponse> moveLeader(MoveLeaderRequest request, Call call) {

@@ -84,7 +84,7 @@ public final class ArchiveFollower {
    */
   public void poll(long nowMillis) throws IOException {
     try {
-      replay.advance(Moment.LATEST, (entry, result, revisionBefore) -> add(entry, revisionBefore));
+      replay.advance(Moment.LATEST, this::add);
     } catch (ArchiveException e) {
       send();
       throw e;

@@ -1,6 +1,5 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.archive.ArchiveCursor;
 import io.balsa.raft.archive.ArchivedObject;
@@ -22,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * the thread is interrupted.
  */
 public final class ArchiveReplay {
+  /** Bounds the memory of small responses, which no other limit counts. */
+  private static final int BATCH_ENTRIES = 1024;
+
   private final TimelineReader timeline;
   private final KvStateMachine state;
   private final Consumer<LogPoint> progress;
@@ -37,11 +39,8 @@ public final class ArchiveReplay {
   /** Observes a replay. During a call, the state is the one directly after the entry. */
   @FunctionalInterface
   public interface Listener {
-    /**
-     * @param result empty unless the entry is a command
-     * @param revisionBefore the entry's events are those after this revision in {@link KvStateMachine#events}
-     */
-    void onEntry(Entry entry, Optional<KvResult> result, long revisionBefore) throws IOException;
+    /** The entry's events are those after {@code revisionBefore} in {@link KvStateMachine#events}. */
+    void onEntry(Entry entry, long revisionBefore) throws IOException;
   }
 
   /**
@@ -106,11 +105,12 @@ public final class ArchiveReplay {
     while (hasEntryThrough(moment)) {
       boolean mayReachRevision =
           expected.map(Checkpoint::revision).orElse(Long.MAX_VALUE - 1) >= moment.revision();
+      int countMax = mayReachRevision ? 1 : Math.min(pending.size(), BATCH_ENTRIES);
       int count = 1;
-      while (!mayReachRevision && count < pending.size() && includes(moment, pending.get(count))) {
+      while (count < countMax && includes(moment, pending.get(count))) {
         count++;
       }
-      List<KvResult> unused = apply(count);
+      apply(count);
     }
   }
 
@@ -119,7 +119,8 @@ public final class ArchiveReplay {
     while (hasEntryThrough(moment)) {
       Entry entry = pending.get(0);
       long before = revision();
-      listener.onEntry(entry, apply(1).stream().findFirst(), before);
+      apply(1);
+      listener.onEntry(entry, before);
     }
   }
 
@@ -148,14 +149,13 @@ public final class ArchiveReplay {
     return !hasReached(moment) && includes(moment, pending.get(0));
   }
 
-  private List<KvResult> apply(int count) {
+  private void apply(int count) {
     Entry last = pending.get(count - 1);
     List<Entry> commands =
         pending.stream().limit(count).filter(entry -> entry.kind() == Entry.Kind.COMMAND).toList();
-    List<KvResult> results = state.applyAll(commands, last.id());
+    var unused = state.applyAll(commands, last.id());
     pending = pending.subList(count, pending.size());
     position = new LogPoint(last.index(), last.timeMillis());
-    return results;
   }
 
   private void finishSegment() throws IOException {

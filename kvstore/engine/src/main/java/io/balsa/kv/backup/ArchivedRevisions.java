@@ -4,6 +4,7 @@ import io.balsa.kv.maintenance.snapshot.StateSource;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
@@ -62,6 +63,17 @@ public final class ArchivedRevisions {
   public static long startMillis(TimelineReader timeline) throws IOException {
     List<ArchivedObject> snapshots = timeline.snapshots();
     return snapshots.isEmpty() ? Long.MAX_VALUE : snapshots.get(0).last().timeMillis();
+  }
+
+  /** Returns the time of the last entry; {@link Long#MAX_VALUE} if the head is damaged. */
+  public static long endMillis(TimelineReader timeline) throws IOException {
+    try {
+      LogPoint recorded = timeline.head().end();
+      List<ArchivedObject> later = timeline.segments(recorded.index());
+      return (later.isEmpty() ? recorded : later.get(later.size() - 1).last()).timeMillis();
+    } catch (ArchiveException e) {
+      return Long.MAX_VALUE;
+    }
   }
 
   private static Optional<Long> firstOf(TimelineReader timeline, List<ArchivedObject> objects)

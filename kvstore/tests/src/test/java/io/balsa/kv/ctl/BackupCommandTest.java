@@ -43,6 +43,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -180,20 +181,66 @@ final class BackupCommandTest {
 
   @Test
   void secondRestoreExceedsAbandonedTimeline() {
-    try (Cluster cluster = TestClusters.stopped(dir.resolve("second"), 1)) {
+    branch("second", 1_000_000_006, (cluster, server) -> {});
+    assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
+    assertThat(column(Ctl.expectSuccess(backup("status")), "lastRevision"))
+        .containsExactly("6", "1000000006");
+    Ctl.expectFailure("set --timeline", backup("restore", "--dry-run", "--index=4"));
+  }
+
+  @Test
+  void damagedHeadHidesNoTimeline() throws IOException {
+    String head = "timelines/" + timeline(archive()).id();
+    branch(
+        "second",
+        1_000_000_006,
+        (cluster, server) -> {
+          commit(server, put(0));
+          cluster.await(() -> Ctl.run(backup("status")).out().contains("1000000007"));
+        });
+    Files.writeString(archive().resolve(head), "damaged");
+    assertThat(List.of(Ctl.run(backup("status")), Ctl.run("audit", "--from=" + archive().toUri())))
+        .allSatisfy(
+            result -> {
+              assertThat(result.out()).containsPattern("[ :]6[ ,]").contains("1000000007");
+              assertThat(result.err()).contains(head);
+              assertThat(result.exitCode()).isEqualTo(1);
+            });
+  }
+
+  @Test
+  void recentPeriodIncludesTimelineThatOutlivesItsChild() throws IOException {
+    String ended = timeline(archive()).id();
+    branch(
+        "production",
+        1_000_000_006,
+        (cluster, server) -> {
+          branch("drill", 2_000_000_006, (drill, member) -> {});
+          long since = System.currentTimeMillis() + 1;
+          cluster.await(
+              () -> {
+                commit(server, put(0));
+                long age = Math.max(0, System.currentTimeMillis() - since);
+                var ids = column(Ctl.run(backup("verify", "--since=" + age + "ms")), "timeline");
+                assertThat(ids).doesNotContain(ended);
+                return ids.stream().distinct().count() == 2;
+              });
+        });
+  }
+
+  /** Restores the latest state, and uses the new cluster once it has archived its first revision. */
+  private void branch(String name, long revision, BiConsumer<Cluster, KvServer> use) {
+    try (Cluster cluster = TestClusters.stopped(dir.resolve(name), 1)) {
       ClusterMember member = cluster.member(0);
       restore(
           member.dataDir().toString(),
           "--name=" + member.name(),
           "--initial-advertise-peer-urls=" + member.peerUrl());
-      KvServer server = start(cluster, archive());
-      try (server) {
-        awaitSnapshot(cluster, archive(), 1_000_000_006);
+      try (KvServer server = start(cluster, archive())) {
+        awaitSnapshot(cluster, archive(), revision);
+        use.accept(cluster, server);
       }
     }
-    assertThat(restore("a", "--revision=2").get("revision").getAsLong()).isEqualTo(2_000_000_002L);
-    assertThat(column(Ctl.expectSuccess(backup("status")), "lastRevision"))
-        .containsExactly("6", "1000000006");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.embedded.EmbeddedStore;
 import io.balsa.kv.model.MemoryPlan;
@@ -42,6 +43,12 @@ final class ArchivingTest {
       revision = store.client().put("key", "value").join();
     }
     assertArchived(revision, Optional.of(key));
+    for (String command : List.of("status", "verify")) {
+      Ctl.expectSuccess("backup", command, "--from=" + url(), "--key-file=" + key);
+      Ctl refused = Ctl.run("backup", command, "--from=" + url());
+      assertThat(refused.exitCode()).isEqualTo(1);
+      assertThat(refused.out() + refused.err()).contains("encrypted");
+    }
   }
 
   @Test
@@ -127,6 +134,28 @@ final class ArchivingTest {
     }
   }
 
+  @Test
+  void onlyRootLearnsWhyArchivingFails() throws IOException {
+    Files.writeString(Files.createDirectory(dir.resolve("archive")).resolve("timelines"), "");
+    try (Cluster cluster =
+        TestClusters.start(dir.resolve("cluster"), 1, flag(), "--bcrypt-cost=4")) {
+      String endpoint = " --endpoints=" + cluster.member(0).endpoint();
+      cluster.await(() -> status(cluster).getError().contains(dir.toString()));
+      for (String line : List.of("user add app:pw", "user add root:pw", "auth enable")) {
+        Ctl.expectSuccess((line + endpoint).split(" ", -1));
+      }
+      assertThat(errorFor("root", cluster)).contains(dir.toString());
+      assertThat(errorFor("app", cluster)).isNotEmpty().doesNotContain(dir.toString());
+    }
+  }
+
+  private static String errorFor(String user, Cluster cluster) {
+    try (StoreClient client =
+        StoreClient.builder(List.of(cluster.member(0).clientUrl())).user(user, "pw").build()) {
+      return status(client).getError();
+    }
+  }
+
   private Timeline awaitTimeline(Cluster cluster) throws IOException {
     cluster.await(() -> status(cluster).getArchivedIndex() > 0);
     Archive archive = ArchiveLocation.open(url(), Optional.empty());
@@ -134,9 +163,11 @@ final class ArchivingTest {
   }
 
   private static BackupStatus status(Cluster cluster) {
-    return cluster
-        .awaitLeader()
-        .client()
+    return status(cluster.awaitLeader().client());
+  }
+
+  private static BackupStatus status(StoreClient client) {
+    return client
         .admin()
         .clusterStatus(ClusterStatusRequest.getDefaultInstance())
         .getMembers(0)

@@ -42,6 +42,7 @@ final class StandbyTest {
 
       standby.await(() -> Ctl.run("backup", "status", from).out().contains("10000000"));
       Ctl.expectFailure("the archive is on timeline", args(second, "standby follow " + from));
+      assertThat(ctl(second, "standby promote")).contains("after revision " + (2 * BUMP + 1));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.balsa.kv.ctl.audit;
 
 import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.backup.MomentConverter;
@@ -71,8 +72,9 @@ public final class AuditCommand implements Callable<Integer> {
     if (!output.isJson()) {
       print(Change.HEADER);
     }
+    var state = archive.scratchState(spec);
     for (TimelineReader timeline : timelines) {
-      list(timeline);
+      list(new ArchiveReplay(timeline, state, position -> {}));
     }
     if (hasGaps) {
       throw new CtlException("the list is incomplete, because the archive has gaps");
@@ -81,25 +83,19 @@ public final class AuditCommand implements Callable<Integer> {
   }
 
   /** Starts at the last snapshot before {@link #since}, and continues after each gap with the next snapshot. */
-  private void list(TimelineReader timeline) throws IOException {
+  private void list(ArchiveReplay replay) throws IOException {
+    TimelineReader timeline = replay.timeline();
     List<ArchivedObject> snapshots = timeline.snapshots();
-    LogPoint recorded = timeline.head().end();
-    LogPoint end =
-        timeline.segments(recorded.index()).stream()
-            .map(ArchivedObject::last)
-            .reduce(recorded, (earlier, later) -> later);
-    String start = Change.time((snapshots.isEmpty() ? end : snapshots.get(0).last()).timeMillis());
-    note(
-        "timeline %s is archived from %s to %s"
-            .formatted(timeline.id(), start, Change.time(end.timeMillis())));
-    if (end.timeMillis() < since.timeMillis()) {
+    long end = ArchivedRevisions.endMillis(timeline);
+    String start = Change.time(ArchivedRevisions.startMillis(timeline));
+    note("timeline %s is archived from %s to %s".formatted(timeline.id(), start, Change.time(end)));
+    if (end < since.timeMillis()) {
       return;
     }
-    hasGaps |= snapshots.isEmpty() && end.index() > 0;
+    hasGaps |= snapshots.isEmpty() && end > 0;
     Optional<ArchivedObject> next =
         snapshots.stream()
             .reduce((best, later) -> later.last().timeMillis() < since.timeMillis() ? later : best);
-    ArchiveReplay replay = archive.replay(spec, timeline);
     while (next.isPresent() && next.get().last().timeMillis() <= until.timeMillis()) {
       ArchivedObject snapshot = next.get();
       try {
@@ -114,7 +110,7 @@ public final class AuditCommand implements Callable<Integer> {
                 ? replay.position()
                 : snapshot.last();
         next = snapshots.stream().filter(later -> later.last().index() > last.index()).findFirst();
-        String resumed = Change.time(next.map(ArchivedObject::last).orElse(end).timeMillis());
+        String resumed = Change.time(next.map(later -> later.last().timeMillis()).orElse(end));
         note(
             "gap: changes from %s to %s are unknown: %s"
                 .formatted(Change.time(last.timeMillis()), resumed, gap.getMessage()));

@@ -86,7 +86,7 @@ final class Change {
   }
 
   static String time(long millis) {
-    return TIME.format(Instant.ofEpochMilli(millis));
+    return millis == Long.MAX_VALUE ? "an unknown time" : TIME.format(Instant.ofEpochMilli(millis));
   }
 
   /** Quotes a text that could be mistaken for several columns or for none. */

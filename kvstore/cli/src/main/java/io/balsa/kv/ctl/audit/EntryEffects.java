@@ -11,7 +11,6 @@ import io.balsa.kv.model.Stamp;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.history.HistoryBatch;
@@ -47,7 +46,7 @@ final class EntryEffects implements ArchiveReplay.Listener {
   }
 
   @Override
-  public void onEntry(Entry entry, Optional<KvResult> result, long revisionBefore) {
+  public void onEntry(Entry entry, long revisionBefore) {
     if (entry.kind() == Entry.Kind.MEMBERSHIP && keys.isEmpty()) {
       MemberList next = new MemberList(Membership.decode(entry.payload()));
       sink.select(entry.timeMillis(), next.requester()).ifPresent(out -> compareMembers(next, out));
@@ -69,16 +68,11 @@ final class EntryEffects implements ArchiveReplay.Listener {
     String cause = endsLease ? action(command) : "";
     for (long next = revisionBefore + 1; next <= state.events().currentRevision(); ) {
       HistoryBatch batch = state.events().read(next, keys.orElse(KeyRange.ALL), false, 1, 1);
-      batch
-          .revisions()
-          .forEach(
-              revision ->
-                  revision
-                      .events()
-                      .forEach(
-                          event ->
-                              out.accept(
-                                  ofKey(event).at(revision.revision()).with("cause", cause))));
+      for (var revision : batch.revisions()) {
+        for (Event event : revision.events()) {
+          out.accept(ofKey(event).at(revision.revision()).with("cause", cause));
+        }
+      }
       next = batch.nextRevision();
     }
   }

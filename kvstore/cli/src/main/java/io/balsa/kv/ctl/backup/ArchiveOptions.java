@@ -70,6 +70,9 @@ public final class ArchiveOptions {
       throw new IOException(
           "the archive has no timeline " + timeline.get() + ": see 'balsactl backup status'");
     }
+    if (timeline.isEmpty() && moment.isIndex() && open(command).timelineIds().size() > 1) {
+      throw new IOException("each timeline has its own indexes: also set --timeline");
+    }
     return timeline.isPresent()
         ? open(command).read(timeline.get())
         : ArchivedRevisions.timelineAt(open(command), moment);
@@ -92,7 +95,7 @@ public final class ArchiveOptions {
     return new ArchiveReplay(source, scratchState(command), position -> {});
   }
 
-  KvStateMachine scratchState(CommandSpec command) throws IOException {
+  public KvStateMachine scratchState(CommandSpec command) throws IOException {
     Invocation invocation = Invocation.of(command);
     KvStateMachine state =
         KvStateMachine.open(invocation.scratchDirectory(workDir), JvmHeap.stateOfTool());

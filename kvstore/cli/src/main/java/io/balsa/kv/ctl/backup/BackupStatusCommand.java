@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.Output;
+import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.TimelineReader;
@@ -28,7 +29,15 @@ final class BackupStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     List<List<?>> rows = new ArrayList<>();
+    int exitCode = 0;
     for (TimelineReader timeline : archive.timelines(command)) {
+      String parent = null;
+      try {
+        parent = timeline.head().timeline().parent().orElse(null);
+      } catch (ArchiveException e) {
+        command.commandLine().getErr().println(e.getMessage());
+        exitCode = CtlException.FAILED;
+      }
       List<ArchivedObject> snapshots = timeline.snapshots();
       for (var period : timeline.intervals()) {
         rows.add(
@@ -38,7 +47,7 @@ final class BackupStatusCommand implements Callable<Integer> {
                 ArchiveOptions.time(period.last()),
                 revision(timeline, snapshots, period.first()),
                 revision(timeline, snapshots, period.last()),
-                timeline.head().timeline().parent().orElse(null)));
+                parent));
       }
     }
     if (rows.isEmpty()) {
@@ -48,7 +57,7 @@ final class BackupStatusCommand implements Callable<Integer> {
         command.commandLine().getOut(),
         List.of("timeline", "from", "to", "firstRevision", "lastRevision", "parent"),
         rows);
-    return 0;
+    return exitCode;
   }
 
   private static @Nullable Long revision(

@@ -58,6 +58,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     KvStateMachine state = archive.scratchState(command);
     for (int i = 0; i < timelines.size(); i++) {
       if (i == timelines.size() - 1
+          || ArchivedRevisions.endMillis(timelines.get(i)) >= sinceMillis
           || ArchivedRevisions.startMillis(timelines.get(i + 1)) >= sinceMillis) {
         verify(new ArchiveReplay(timelines.get(i), state, archive.progress(command)), sinceMillis);
       }

@@ -4,12 +4,14 @@ import io.balsa.kv.ctl.client.Client;
 import io.balsa.kv.ctl.output.CtlException;
 import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
+import io.balsa.kv.maintenance.snapshot.StateSource;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Mixin;
@@ -41,18 +43,19 @@ public final class StandbyCommand {
       @Mixin Client client,
       @Option(
               names = "--bump-revision",
-              defaultValue = "1000000000",
               paramLabel = "N",
-              description = "Must exceed the number of lost revisions (${DEFAULT-VALUE}).")
-          long bump)
+              description = "Must exceed the number of lost revisions (1000000000 or more).")
+          Optional<Long> given)
       throws IOException {
-    if (bump <= 0) {
+    if (given.orElse(1L) <= 0) {
       throw new CtlException(
           "--bump-revision must be positive; 'balsactl migrate --finish' keeps the revision");
     }
     try {
+      StandbyCluster standby = new StandbyCluster(client.store());
+      long bump = given.orElse(Math.max(StateSource.USUAL_BUMP, standby.position().getSafeBump()));
       FollowedChanges promotion = FollowedChanges.newBuilder().setPromoteBump(bump).build();
-      CommandDone done = new StandbyCluster(client.store()).send(promotion);
+      CommandDone done = standby.send(promotion);
       long revision = done.getHeader().getRevision();
       client.out().print(describe(revision - bump, done.getStandby()));
       client.out().println("The cluster is promoted and accepts writes after revision " + revision);

@@ -2,11 +2,13 @@ package io.balsa.kv.ctl.migrate;
 
 import io.balsa.kv.backup.ArchiveFollower;
 import io.balsa.kv.backup.ArchiveReplay;
+import io.balsa.kv.backup.ArchivedRevisions;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.client.Endpoint;
 import io.balsa.kv.ctl.client.Pause;
 import io.balsa.kv.ctl.output.CtlException;
+import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.raft.archive.ArchiveException;
@@ -74,15 +76,15 @@ final class StandbyFollowCommand implements Callable<Integer> {
 
   private void follow(ArchiveOptions archive, StandbyCluster standby)
       throws IOException, InterruptedException {
-    StandbyPosition start = send(standby, FollowedChanges.getDefaultInstance());
-    ArchiveReplay replay = archive.replay(command, timeline(archive, start));
+    StandbyPosition start = send(standby, FollowedChanges.getDefaultInstance()).getStandby();
+    ArchiveReplay replay = archive.replay(command, timeline(archive, standby));
     ArchiveFollower follower =
         new ArchiveFollower(replay, start, changes -> send(standby, changes));
     for (long polls = 0; ; polls++) {
       try {
         follower.poll(System.currentTimeMillis());
         if (polls % POLLS_PER_REPORT == 0) {
-          timeline(archive, start);
+          timeline(archive, standby);
           say("The standby cluster is up to date with the archive at " + replay);
         }
       } catch (ArchiveException | InterruptedIOException e) {
@@ -95,25 +97,31 @@ final class StandbyFollowCommand implements Callable<Integer> {
   }
 
   /** Returns the archive's current timeline, which must be that of the standby cluster. */
-  private TimelineReader timeline(ArchiveOptions archive, StandbyPosition at) throws IOException {
+  private TimelineReader timeline(ArchiveOptions archive, StandbyCluster standby)
+      throws IOException {
+    CommandDone now = send(standby, FollowedChanges.getDefaultInstance());
+    StandbyPosition at = now.getStandby();
     TimelineReader current = archive.timeline(command, Moment.LATEST);
     if (!current.id().equals(at.getTimeline())) {
+      // Clients may have seen the revisions of that timeline, so a promotion must exceed them.
+      long bump =
+          ArchivedRevisions.bumpBeyond(archive.open(command), now.getHeader().getRevision());
+      send(
+          standby,
+          FollowedChanges.newBuilder().setPosition(at.toBuilder().setSafeBump(bump)).build());
       String own = at.getTimeline().isEmpty() ? "none" : at.getTimeline();
       throw new CtlException(
-          "the archive is on timeline "
-              + current.id()
-              + ", but the standby cluster on "
-              + own
-              + ADVICE);
+          "the archive is on timeline %s, but the standby cluster on %s%s"
+              .formatted(current.id(), own, ADVICE));
     }
     return current;
   }
 
   /** Repeats the call until a member responds. */
-  private StandbyPosition send(StandbyCluster standby, FollowedChanges changes) {
+  private CommandDone send(StandbyCluster standby, FollowedChanges changes) {
     while (true) {
       try {
-        return standby.send(changes).getStandby();
+        return standby.send(changes);
       } catch (MigrationException e) {
         throw new CtlException(String.valueOf(e.getMessage()));
       } catch (StatusRuntimeException e) {
