@@ -68,7 +68,7 @@ public final class BackupFeature implements Feature {
   private void probe(Archive archive) {
     try {
       int timelines = archive.timelines().size();
-      log.info("archive: the leader uploads to {} (timelines so far: {})", config.url(), timelines);
+      log.info("archive: {} is readable (timelines so far: {})", config.url(), timelines);
     } catch (IOException e) {
       log.warn(
           "archive: can't read {}: {}. Check the location, the credentials and the key",

@@ -201,7 +201,8 @@ class AuditCommandTest {
     }
     Ctl table = audit(damaged, "--prefix=/");
     assertThat(rows(table)).containsExactly("7 apiserver create /later size=6");
-    assertThat(table.err()).contains("gap: changes from", "is missing", "incomplete");
+    assertThat(table.err())
+        .contains("gap: changes from", "is missing", "incomplete", "can't be listed");
     assertThat(table.exitCode()).isEqualTo(1);
   }
 

@@ -174,7 +174,8 @@ final class BackupCommandTest {
     Ctl.expectFailure(
         "--revision=5 for the state after", backup("restore", target, "--revision=4"));
     Ctl.expectFailure("ends before this moment", backup("restore", target, "--revision=7"));
-    Ctl.expectFailure("oldest snapshot", backup("restore", target, "--time=24h"));
+    Ctl.expectFailure(
+        "reach back that far: its oldest snapshot", backup("restore", target, "--time=24h"));
     Ctl.expectFailure("has no timeline", backup("restore", target, "--timeline=?"));
     assertThat(dir.resolve("work")).isEmptyDirectory();
   }

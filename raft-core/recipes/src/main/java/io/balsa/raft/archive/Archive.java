@@ -120,7 +120,7 @@ public final class Archive {
         if (!head.timeline().history().equals(timeline.history())) {
           throw new ArchiveException(
               ObjectNames.HEADS + id,
-              "belongs to another cluster's history: use an empty location");
+              "belongs to another cluster's history: restore from this archive, or use an empty location");
         }
       }
     }

@@ -21,6 +21,12 @@ public final class ArchiveException extends IOException {
     this.restorable = restorable;
   }
 
+  /** Reports a moment that precedes all snapshots, which is no damage. */
+  static ArchiveException tooEarly(String object, String timeline, LogPoint oldest) {
+    String message = "timeline %s doesn't reach back that far: its oldest snapshot is of %s";
+    return new ArchiveException(message.formatted(timeline, oldest), object, null);
+  }
+
   ArchiveException withAdvice(String advice) {
     return new ArchiveException(getMessage() + advice, object, restorable);
   }

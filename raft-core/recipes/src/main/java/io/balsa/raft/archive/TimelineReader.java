@@ -161,12 +161,11 @@ public final class TimelineReader {
         damage.add(e);
       }
     }
-    String reason =
-        snapshots.isEmpty()
-            ? "the timeline has no snapshot"
-            : "the oldest snapshot is of " + snapshots.get(0).last();
+    String wanted = names.prefix(ObjectNames.SNAPSHOTS) + "*";
     damage.add(
-        new ArchiveException(names.prefix(ObjectNames.SNAPSHOTS) + "*", "is missing: " + reason));
+        snapshots.isEmpty()
+            ? new ArchiveException(wanted, "is missing: the timeline has no snapshot")
+            : ArchiveException.tooEarly(wanted, id(), snapshots.get(0).last()));
     throw damage.get(0).withRestorable(null);
   }
 

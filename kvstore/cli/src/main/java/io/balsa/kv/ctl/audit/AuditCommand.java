@@ -92,6 +92,9 @@ public final class AuditCommand implements Callable<Integer> {
     if (end < since.timeMillis()) {
       return;
     }
+    if (since.timeMillis() <= ArchivedRevisions.startMillis(timeline)) {
+      note("changes up to its oldest snapshot, of %s, can't be listed".formatted(start));
+    }
     hasGaps |= snapshots.isEmpty() && end > 0;
     Optional<ArchivedObject> next =
         snapshots.stream()

@@ -108,7 +108,7 @@ public final class ArchiveOptions {
     return position -> {
       if (System.nanoTime() - reportedNanos >= PROGRESS_NANOS) {
         reportedNanos = System.nanoTime();
-        command.commandLine().getErr().println("replayed through " + time(position));
+        command.commandLine().getErr().println("still replaying, now at " + time(position));
       }
     };
   }

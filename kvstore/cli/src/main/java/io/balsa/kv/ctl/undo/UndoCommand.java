@@ -160,6 +160,9 @@ public final class UndoCommand implements Callable<Integer> {
     counts.forEach((action, count) -> text.add(count + " " + action.text));
     counts.forEach((action, count) -> json.put(action.name().toLowerCase(Locale.ROOT), count));
     client.printer().print("back to revision " + old.revision() + ": " + text + "\n", json);
+    if (counts.isEmpty()) {
+      client.err().println("If you expected changes, set --to to a moment before the mistake.");
+    }
   }
 
   private KeysAt read(KeySpan span, Moment moment) throws IOException {
