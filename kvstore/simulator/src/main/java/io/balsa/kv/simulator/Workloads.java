@@ -76,9 +76,10 @@ final class Workloads {
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),
+          // Before the faults, because its oracle can exclude drifting clocks.
+          sometimes("short-terms", 15, ShortTerms::new),
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
-          sometimes("short-terms", 15, ShortTerms::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new),
           // Last, so that its checks include the timeline of a forced cluster.
           sometimes("archive", 30, ArchiveWorkload::new));
