@@ -32,6 +32,7 @@ import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.command.TicketClaim;
+import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.proto.etcd.Lease;
@@ -115,6 +116,8 @@ final class CommandBatch {
   private final long hashInterval;
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
+  private boolean mayChangeTimeline;
+  private Optional<TimelineRow> newTimeline = Optional.empty();
 
   /** Whether the current command was translated from etcd's log. Other members may have imported its effect. */
   private boolean isFromEtcd;
@@ -210,6 +213,9 @@ final class CommandBatch {
         through,
         entry);
     entry = through;
+    if (mayChangeTimeline) {
+      newTimeline = Optional.of(TimelineTable.load(rows));
+    }
     rows.put(Tables.STATE, newState().encode());
     return rows.writes();
   }
@@ -220,6 +226,11 @@ final class CommandBatch {
 
   Alarms alarms() {
     return alarms;
+  }
+
+  /** The timeline after {@link #finish}; empty if no command has touched it. */
+  Optional<TimelineRow> newTimeline() {
+    return newTimeline;
   }
 
   AuthState auth() {
@@ -302,6 +313,7 @@ final class CommandBatch {
     if (changes.hasPosition() || changes.getRevisionsCount() > 0) {
       rows.put(Tables.STANDBY, changes.getPosition().toByteArray());
       TimelineTable.branchAt(rows, changes.getPosition().getIndex());
+      mayChangeTimeline = true;
     }
     if (changes.hasAuth() && changes.getAuth().getSettings().getRevision() >= auth.revision()) {
       AuthState newState = AuthState.of(changes.getAuth());
@@ -521,6 +533,7 @@ final class CommandBatch {
   private Message startTimeline(TimelineStart start) {
     if (!alarms.isStandby()) {
       TimelineTable.start(rows, start, entry.index());
+      mayChangeTimeline = true;
     }
     return emptyResponse();
   }

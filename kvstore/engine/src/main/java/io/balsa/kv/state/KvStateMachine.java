@@ -84,6 +84,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private volatile Alarms alarms = Alarms.NONE;
 
   /** Written by the apply thread. */
+  private volatile TimelineRow timeline = TimelineRow.getDefaultInstance();
+
+  /** Written by the apply thread. */
   private volatile WriteCounts writeCounts = new WriteCounts(0, 0);
 
   private KvStateMachine(
@@ -133,6 +136,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     StoreSnapshot snapshot = store.snapshot();
     try {
       alarms = AlarmTable.all(snapshot);
+      timeline = TimelineTable.load(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
       rangeCache = new RangeCache(config.rangeCacheBytes(), config.segmentKeys(), state.revision());
       versionCache = config.limits().newVersionCache();
@@ -217,9 +221,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     }
   }
 
-  /** The latest timeline of this state; see {@link TimelineTable}. */
+  /** The latest timeline of this state; see {@link TimelineTable}. Never blocks or fails. */
   public TimelineRow timeline() {
-    return publisher.read(now -> TimelineTable.load(now.snapshot()));
+    return timeline;
   }
 
   /** The log position, revisions and hash of the newest state. */
@@ -362,6 +366,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       notifyListeners(batch);
       // Set after the notifications, which restart the TTLs of leases when a standby is promoted.
       alarms = batch.alarms();
+      batch.newTimeline().ifPresent(row -> timeline = row);
       batch.results().forEach(results);
       remaining = next.subList(batch.results().size(), next.size());
     } while (!remaining.isEmpty());
