@@ -343,8 +343,8 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Moves the damaged Raft log aside for later analysis, so that a new log can be created. */
   public void moveLogAside() throws IOException {
+    logLocation.forget(); // First, because a recorded log that is missing prevents the next start.
     DamagedLogs.moveAside(disk, logLocation.path());
-    logLocation.forget();
   }
 
   public Path state() {

@@ -4,6 +4,7 @@ import static io.balsa.kv.server.directory.DataDirectory.filesIn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
@@ -11,6 +12,7 @@ import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -152,6 +154,30 @@ final class DataDirectoryTest {
     assertWalDirRefused(dir, parent.resolve("empty"), "was last in " + disk);
     DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(unmounted)).close();
     assertThat(DataDirectory.findLog(dir)).isEqualTo(disk.resolve("log"));
+  }
+
+  @Test
+  void repairCanContinueAfterFailureBehindTheMoveOfTheLog() throws IOException {
+    Path dir = parent.resolve("member");
+    Path wal = parent.resolve("disk");
+    InvocationHandler failsAfterMove =
+        (proxy, method, arguments) -> {
+          if (Files.exists(wal.resolve("log.damaged-1"))) {
+            throw new IOException("power failure");
+          }
+          return method.invoke(Disk.ofSystem(), arguments);
+        };
+    Disk disk = Reflection.newProxy(Disk.class, failsAfterMove);
+    try (DataDirectory directory = DataDirectory.open(disk, dir, SELF, Optional.of(wal))) {
+      createLog(directory.log());
+      directory.recordLogLocation();
+      assertThatThrownBy(directory::moveLogAside).hasMessage("power failure");
+    }
+    try (DataDirectory directory =
+        DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(wal))) {
+      directory.moveLogAside();
+    }
+    assertThat(namesIn(wal)).containsExactly("log.damaged-1");
   }
 
   /** Opening the log must report the damage, so that the member repairs itself. */
