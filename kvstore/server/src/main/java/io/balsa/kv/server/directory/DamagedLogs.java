@@ -21,7 +21,7 @@ final class DamagedLogs {
     TreeMap<Integer, Path> retained = retained(disk, parent);
     int number = retained.isEmpty() ? 1 : retained.lastKey() + 1;
     Path aside = parent.resolve("log.damaged-" + number);
-    if (!disk.exists(log)) {
+    if (!disk.exists(log) || disk.list(log).isEmpty()) {
       return;
     }
     disk.rename(log, aside);

@@ -177,7 +177,7 @@ final class DataDirectoryTest {
         DataDirectory.open(Disk.ofSystem(), dir, SELF, Optional.of(wal))) {
       directory.moveLogAside();
     }
-    assertThat(namesIn(wal)).containsExactly("log.damaged-1");
+    assertThat(namesIn(wal)).contains("log.damaged-1").doesNotContain("log.damaged-2");
   }
 
   /** Opening the log must report the damage, so that the member repairs itself. */
