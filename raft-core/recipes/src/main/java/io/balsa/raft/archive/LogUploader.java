@@ -91,13 +91,30 @@ final class LogUploader {
 
   private void resume(Optional<TimelineHead> head) {
     if (head.isEmpty()) {
-      skipToState();
+      beginTimeline();
     } else {
       startMillis = head.get().startMillis();
       sealed = new Position(head.get().endTerm(), head.get().end());
       snapshots.onUploaded(sealed.point(), /* followsGap= */ true);
       poll();
     }
+  }
+
+  /** Begins at the oldest entry of the log, because another leader may be beginning the timeline at an earlier state. */
+  private void beginTimeline() {
+    session.then(READ, node.queryApplied(Position::of), this::beginBefore, this::beginTimeline);
+  }
+
+  private void beginBefore(Position state) {
+    startMillis = state.point().timeMillis();
+    session.then(
+        READ,
+        read(Math.max(1, Math.min(state.index(), node.status().firstIndex()))),
+        oldest -> {
+          enqueue(oldest.isEmpty() ? state : Position.of(oldest.get(0)), Bytes.EMPTY);
+          poll();
+        },
+        this::beginTimeline);
   }
 
   private void poll() {
@@ -200,7 +217,6 @@ final class LogUploader {
         READ,
         node.queryApplied(Position::of),
         state -> {
-          startMillis = sealed.index() == 0 ? state.point().timeMillis() : startMillis;
           enqueue(state, Bytes.EMPTY);
           poll();
         },

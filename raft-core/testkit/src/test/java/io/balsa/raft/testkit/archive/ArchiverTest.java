@@ -93,6 +93,22 @@ final class ArchiverTest {
   }
 
   @Test
+  void twoLeadersThatBeginTheTimelineLeaveNoGap() throws IOException {
+    ArchivedGroup group = start(3);
+    Member old = group.leader();
+    old.archiver().close();
+    var lateObjects = Map.copyOf(store.objects);
+    store.objects.clear();
+    group.write(5);
+    runtime.join(old.node().transferLeadership());
+    group.write(5);
+    group.flush();
+    lateObjects.forEach(store.objects::putIfAbsent);
+
+    assertThat(reader.intervals()).hasSize(1);
+  }
+
+  @Test
   void boundedTailOfTheLogBridgesOutageAndFailover() throws IOException {
     RaftConfig raft =
         RaftConfig.builder().snapshotEveryEntries(5).keepEntries(1).keepBytes(2000).build();
