@@ -1,6 +1,7 @@
 package io.balsa.kv.simulator.archive;
 
 import io.balsa.kv.backup.Checkpoint;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.simulator.member.MemberListener;
 import io.balsa.kv.simulator.member.MemberProcess;
@@ -11,7 +12,9 @@ import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.model.Entry;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -21,6 +24,9 @@ final class Recording implements MemberListener {
   KvStateMachine state = emptyState();
   private final NavigableMap<Long, Step> steps = new TreeMap<>();
   private final Runnable onStep;
+
+  /** Until the first command. A stopping process may apply it when its engine is no longer offered. */
+  private final Map<MemberProcess, KvStateMachine> opened = new HashMap<>();
 
   record Step(long index, long timeMillis, long hash, Content content) {}
 
@@ -46,10 +52,18 @@ final class Recording implements MemberListener {
   }
 
   @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    if (steps.isEmpty()) {
+      opened.put(process, engine.context().state());
+    }
+  }
+
+  @Override
   public void onApplying(MemberProcess process, List<Entry> commands) {
     for (Entry entry : commands) {
       if (steps.isEmpty()) {
-        state = copy(process.engine().orElseThrow().context().state());
+        state = copy(Objects.requireNonNull(opened.get(process)));
+        opened.clear();
       }
       if (entry.index() > lastIndex()) {
         var unused = state.applyAll(List.of(entry), entry.id());
