@@ -25,7 +25,15 @@ final class GroupIndex {
   /** The locations of the entries after the base, or {@link EntryLocation#UNKNOWN} if recovery hasn't found them. */
   private final LongDeque locations = new LongDeque();
 
-  /** Maps the first index of each term to the term. */
+  /** The size of each entry in {@link #locations}. */
+  private final LongDeque sizes = new LongDeque();
+
+  private long liveBytes;
+
+  /** The cached result of {@link #oldestSegment()}, or 0. */
+  private long oldestSegment;
+
+  /** Maps the first index of each term to the term. Also has each entry that recovery found before its predecessor. */
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   private final TreeMap<Long, MembershipEntry> memberships = new TreeMap<>();
@@ -65,7 +73,28 @@ final class GroupIndex {
 
   /** Returns the oldest segment that contains an entry of the group, or {@link Long#MAX_VALUE}. */
   long oldestSegment() {
-    return locations.isEmpty() ? Long.MAX_VALUE : EntryLocation.segment(locations.get(0));
+    if (oldestSegment == 0) {
+      oldestSegment = Long.MAX_VALUE;
+      for (int i = 0; i < locations.size(); i++) {
+        oldestSegment = Math.min(oldestSegment, EntryLocation.segment(locations.get(i)));
+      }
+    }
+    return oldestSegment;
+  }
+
+  /** Returns the first index after {@code from} that isn't in the same segment. */
+  long endOfRun(long from) {
+    long segment = EntryLocation.segment(locationOf(from));
+    long end = from + 1;
+    while (end <= lastIndex() && EntryLocation.segment(locationOf(end)) == segment) {
+      end++;
+    }
+    return end;
+  }
+
+  /** Returns the size of the group's entries in the segments. */
+  long liveBytes() {
+    return liveBytes;
   }
 
   void open(long newIncarnation) {
@@ -77,15 +106,14 @@ final class GroupIndex {
   }
 
   void reset(SnapshotMeta newBase) {
+    cutFrom(firstIndex());
     base = newBase;
-    locations.clear();
-    terms.clear();
-    memberships.clear();
   }
 
   /**
    * Restores the state from the head of the oldest segment. The entries up to {@code lastIndex} were in older segments,
-   * which no longer exist. A later record must therefore show that these entries were compacted or replaced.
+   * which no longer exist. A later record must therefore show that these entries were compacted, replaced or
+   * relocated.
    */
   void restore(long newIncarnation, HardState newHardState, SnapshotMeta newBase, long lastIndex) {
     incarnation = newIncarnation;
@@ -93,11 +121,12 @@ final class GroupIndex {
     reset(newBase);
     for (long index = firstIndex(); index <= lastIndex; index++) {
       locations.add(EntryLocation.UNKNOWN);
+      sizes.add(0);
     }
   }
 
   /** Removes all entries at or after the index of the new entry, and then adds the new entry. */
-  void append(Entry entry, long location) {
+  void append(Entry entry, long location, long bytes) {
     Invariant.check(
         base.index() < entry.index() && entry.index() <= lastIndex() + 1,
         "%s: entry %s leaves a gap after %d",
@@ -105,15 +134,41 @@ final class GroupIndex {
         entry.id(),
         lastIndex());
     cutFrom(entry.index());
-    Map.Entry<Long, Long> before = terms.lastEntry();
-    if (before == null || before.getValue() != entry.term()) {
+    locations.add(EntryLocation.UNKNOWN);
+    sizes.add(0);
+    place(entry, location, bytes);
+    oldestSegment = Math.min(oldestSegment, EntryLocation.segment(location));
+  }
+
+  /** Changes the location of an entry, unless it has left the log since it was copied. */
+  void relocate(Entry entry, long location, long bytes) {
+    if (firstIndex() <= entry.index() && entry.index() <= lastIndex()) {
+      place(entry, location, bytes);
+      oldestSegment = 0;
+    }
+  }
+
+  private void place(Entry entry, long location, long bytes) {
+    int at = (int) (entry.index() - firstIndex());
+    boolean followsKnown = at > 0 && locations.get(at - 1) != EntryLocation.UNKNOWN;
+    if (!followsKnown || terms.floorEntry(entry.index()).getValue() != entry.term()) {
       terms.put(entry.index(), entry.term());
     }
     if (entry.kind() == Entry.Kind.MEMBERSHIP) {
       Bytes encoded = entry.payload();
       memberships.put(entry.index(), new MembershipEntry(entry.id(), Membership.decode(encoded)));
     }
-    locations.add(location);
+    liveBytes += bytes - sizes.get(at);
+    sizes.set(at, bytes);
+    locations.set(at, location);
+  }
+
+  /** Accounts for the removal of the entries at these positions. */
+  private void subtract(int from, int to) {
+    for (int i = from; i < to; i++) {
+      liveBytes -= sizes.get(i);
+    }
+    oldestSegment = 0;
   }
 
   /** Returns whether the state in a segment's head equals the group's current state. */
@@ -127,7 +182,10 @@ final class GroupIndex {
 
   private void cutFrom(long fromIndex) {
     if (fromIndex <= lastIndex()) {
-      locations.truncate((int) (fromIndex - firstIndex()));
+      int kept = (int) (fromIndex - firstIndex());
+      subtract(kept, sizes.size());
+      locations.truncate(kept);
+      sizes.truncate(kept);
       terms.tailMap(fromIndex, true).clear();
       memberships.tailMap(fromIndex, true).clear();
     }
@@ -143,7 +201,10 @@ final class GroupIndex {
         group,
         newBase.last(),
         lastIndex());
-    locations.dropFirst((int) (newBase.index() - base.index()));
+    int dropped = (int) (newBase.index() - base.index());
+    subtract(0, dropped);
+    locations.dropFirst(dropped);
+    sizes.dropFirst(dropped);
     base = newBase;
     Map.Entry<Long, Long> run = terms.floorEntry(firstIndex());
     terms.headMap(firstIndex(), false).clear();
@@ -155,8 +216,8 @@ final class GroupIndex {
 
   RestoredState restored() {
     List<EntryId> termStarts = new ArrayList<>();
-    if (!locations.isEmpty()) {
-      for (Map.Entry<Long, Long> run : terms.entrySet()) {
+    for (Map.Entry<Long, Long> run : terms.entrySet()) {
+      if (termStarts.isEmpty() || termStarts.get(termStarts.size() - 1).term() != run.getValue()) {
         termStarts.add(new EntryId(run.getValue(), run.getKey()));
       }
     }

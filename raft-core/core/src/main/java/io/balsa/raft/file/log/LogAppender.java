@@ -2,6 +2,7 @@ package io.balsa.raft.file.log;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
 import java.nio.ByteBuffer;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
@@ -86,6 +88,28 @@ final class LogAppender {
     chain =
         RecordFrame.seal(
             buffer, frameAt, segment.positionOf(bufferAt + frameAt), chain, durableThrough);
+  }
+
+  /** Buffers a record that ends with consecutive entries, and returns their locations. */
+  long[] append(long bodyBytesMax, Consumer<ByteBuffer> head, GroupId group, List<Entry> entries) {
+    long[] locations = new long[entries.size()];
+    append(
+        bodyBytesMax,
+        (out, shift) -> {
+          head.accept(out);
+          out.putInt(entries.size()).putLong(entries.isEmpty() ? 0 : entries.get(0).index());
+          for (int i = 0; i < locations.length; i++) {
+            locations[i] = EntryLocation.of(currentSegment(), shift + out.position());
+            EntryLayout.write(out, group, entries.get(i));
+          }
+        });
+    return locations;
+  }
+
+  void flushIfPending() {
+    if (buffer.position() > 0) {
+      flush();
+    }
   }
 
   void whenDurable(Runnable action) {

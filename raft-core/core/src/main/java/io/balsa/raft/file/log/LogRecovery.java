@@ -337,6 +337,7 @@ final class LogRecovery {
     switch (type.get()) {
       case OPENED -> index(group).open(in.getLong());
       case BATCH -> applyBatch(segment, body, index(group));
+      case RELOCATED -> readEntries(segment, body, group, index(group)::relocate);
       case COMPACTED -> index(group).compact(RecordBody.readMeta(in));
       case GROUP_STATE -> applyGroupState(segment, group, in);
       case SEALED -> sealed = true;
@@ -373,12 +374,23 @@ final class LogRecovery {
     if ((flags & 2) != 0) {
       index.reset(RecordBody.readMeta(in));
     }
+    readEntries(segment, body, index.group(), index::append);
+  }
+
+  private interface EntrySink {
+    void accept(Entry entry, long location, long bytes);
+  }
+
+  private static void readEntries(
+      Segment segment, SegmentScan.Body body, GroupId group, EntrySink sink) {
+    ByteBuffer in = body.bytes();
     int count = in.getInt();
     long firstIndex = in.getLong();
     for (int i = 0; i < count; i++) {
-      long location = EntryLocation.of(segment.number(), body.offset() + in.position());
-      Entry entry = EntryLayout.readHead(in, index.group(), firstIndex + i);
-      index.append(entry, location);
+      int start = in.position();
+      Entry entry = EntryLayout.readHead(in, group, firstIndex + i);
+      sink.accept(
+          entry, EntryLocation.of(segment.number(), body.offset() + start), in.position() - start);
     }
   }
 }

@@ -22,6 +22,11 @@ final class LongDeque {
     return ring[(head + index) & (ring.length - 1)];
   }
 
+  void set(int index, long value) {
+    Objects.checkIndex(index, size);
+    ring[(head + index) & (ring.length - 1)] = value;
+  }
+
   void add(long value) {
     if (size == ring.length) {
       grow();
@@ -39,11 +44,6 @@ final class LongDeque {
     Objects.checkIndex(count, size + 1);
     head = (head + count) & (ring.length - 1);
     size -= count;
-  }
-
-  void clear() {
-    head = 0;
-    size = 0;
   }
 
   private void grow() {

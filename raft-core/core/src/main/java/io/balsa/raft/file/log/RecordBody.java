@@ -12,6 +12,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 
 /** The format of record bodies: a type, a group, and fields that depend on the type. */
@@ -26,7 +27,9 @@ final class RecordBody {
     /** The state of a group without its entries, at the head of a segment. */
     GROUP_STATE,
     /** The last record of a segment. The log continues in the next segment. */
-    SEALED;
+    SEALED,
+    /** Copies of entries from an old segment. Unlike a batch, it doesn't remove the entries after them. */
+    RELOCATED;
 
     private static final Type[] ALL = values();
 
@@ -45,11 +48,16 @@ final class RecordBody {
   // ---- Upper bounds for the sizes of bodies
 
   static long sizeOf(PersistBatch batch) {
-    long bytes = FIXED_BYTES + sizeOf(batch.hardState().orElse(HardState.INITIAL));
+    long bytes = sizeOf(batch.entries()) + sizeOf(batch.hardState().orElse(HardState.INITIAL));
     if (batch.resetTo().isPresent()) {
       bytes += sizeOf(batch.resetTo().get());
     }
-    for (Entry entry : batch.entries()) {
+    return bytes;
+  }
+
+  static long sizeOf(List<Entry> entries) {
+    long bytes = FIXED_BYTES;
+    for (Entry entry : entries) {
       bytes += EntryLayout.sizeOf(entry);
     }
     return bytes;
@@ -102,8 +110,6 @@ final class RecordBody {
     out.put((byte) flags);
     batch.hardState().ifPresent(hardState -> write(out, hardState));
     batch.resetTo().ifPresent(meta -> write(out, meta));
-    out.putInt(batch.entries().size());
-    out.putLong(batch.entries().isEmpty() ? 0 : batch.entries().get(0).index());
   }
 
   static void writeGroupState(ByteBuffer out, GroupIndex group) {

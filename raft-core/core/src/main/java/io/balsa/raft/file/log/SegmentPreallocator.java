@@ -45,6 +45,10 @@ final class SegmentPreallocator implements AutoCloseable {
     this.next = make(segmentBytes);
   }
 
+  long segmentBytes() {
+    return segmentBytes;
+  }
+
   /** Deletes recycled files: after a restore from a backup, their old records could become valid again. */
   private void deleteRecycled(Path directory) {
     try {

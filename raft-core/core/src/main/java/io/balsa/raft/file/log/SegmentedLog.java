@@ -12,7 +12,6 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,8 +36,8 @@ public final class SegmentedLog implements LogStore {
    *   0000000000000001.log.used  a recycled file (SegmentPreallocator)
    *
    * The head of each segment contains the state of every group, except for the log entries. A segment can therefore be
-   * deleted as soon as all entries in this segment and in all earlier ones are obsolete. Compaction only deletes or
-   * recycles files, and never rewrites data.
+   * deleted as soon as all entries in this segment and in all earlier ones are obsolete. LogCleaner deletes them, and
+   * moves the entries of idle groups out of the way.
    *
    * The in-memory index (GroupIndex) contains the locations of all durable entries. The lock guards the index, but
    * isn't held while files are read.
@@ -49,6 +48,7 @@ public final class SegmentedLog implements LogStore {
   private final TailMark tailMark;
   private final SegmentPreallocator spare;
   private final LogAppender appender;
+  private final LogCleaner cleaner;
 
   /** Guards the group indexes, and prevents the deletion of a segment while a reader looks it up. */
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
@@ -78,6 +78,9 @@ public final class SegmentedLog implements LogStore {
     this.spare = spare;
     this.groups = new TreeMap<>(groups);
     this.appender = new LogAppender(directory, segments, this.groups::values, tailMark, spare);
+    this.cleaner =
+        new LogCleaner(
+            directory, segments, this.groups.values(), appender, spare, lock.writeLock());
     if (directory.isNew()) {
       directory.markCreated();
     }
@@ -149,6 +152,9 @@ public final class SegmentedLog implements LogStore {
     Invariant.check(!batches.isEmpty(), "nothing to persist");
     write(
         () -> {
+          if (cleaner.isDue()) {
+            cleaner.step(batches.stream().mapToLong(RecordBody::sizeOf).sum());
+          }
           while (appendedBatches < batches.size()) {
             append(batches.get(appendedBatches));
             appendedBatches++;
@@ -161,16 +167,12 @@ public final class SegmentedLog implements LogStore {
 
   private void append(PersistBatch batch) {
     GroupIndex index = index(batch.group());
-    long[] locations = new long[batch.entries().size()];
-    appender.append(
-        RecordBody.sizeOf(batch),
-        (out, shift) -> {
-          RecordBody.writeBatchHead(out, batch);
-          for (int i = 0; i < locations.length; i++) {
-            locations[i] = EntryLocation.of(appender.currentSegment(), shift + out.position());
-            EntryLayout.write(out, batch.group(), batch.entries().get(i));
-          }
-        });
+    long[] locations =
+        appender.append(
+            RecordBody.sizeOf(batch),
+            out -> RecordBody.writeBatchHead(out, batch),
+            batch.group(),
+            batch.entries());
     appender.whenDurable(() -> updateIndex(index, batch, locations));
   }
 
@@ -180,7 +182,8 @@ public final class SegmentedLog implements LogStore {
       batch.hardState().ifPresent(index::setHardState);
       batch.resetTo().ifPresent(index::reset);
       for (int i = 0; i < locations.length; i++) {
-        index.append(batch.entries().get(i), locations[i]);
+        Entry entry = batch.entries().get(i);
+        index.append(entry, locations[i], EntryLayout.sizeOf(entry));
       }
     } finally {
       lock.writeLock().unlock();
@@ -205,35 +208,10 @@ public final class SegmentedLog implements LogStore {
             } finally {
               lock.writeLock().unlock();
             }
-            deleteUnused();
+            cleaner.step(0);
           }
           return true;
         });
-  }
-
-  /** Deletes obsolete segments, oldest first, so that a crash leaves no gap in the sequence (trap D5). */
-  private void deleteUnused() {
-    long oldestUsed = appender.currentSegment();
-    for (GroupIndex group : groups.values()) {
-      oldestUsed = Math.min(oldestUsed, group.oldestSegment());
-    }
-    List<Segment> unused = new ArrayList<>(segments.headMap(oldestUsed, false).values());
-    if (unused.isEmpty()) {
-      return;
-    }
-    appender.flush();
-    for (Segment segment : unused) {
-      lock.writeLock().lock();
-      try {
-        segments.remove(segment.number());
-      } finally {
-        lock.writeLock().unlock();
-      }
-      if (!spare.recycle(segment)) {
-        segment.delete(directory.disk());
-      }
-      directory.sync();
-    }
   }
 
   @Override

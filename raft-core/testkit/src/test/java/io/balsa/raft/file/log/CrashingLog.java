@@ -52,10 +52,12 @@ final class CrashingLog {
   /** The batches being written. */
   private List<PersistBatch> pending = List.of();
 
+  private final boolean isSkewed;
   private int changes;
   private String where = "";
 
   CrashingLog(long seed) {
+    isSkewed = seed % 2 == 0;
     random = new SplittableRandom(seed);
     steps = new RandomBatches(random.nextLong());
     later = new RandomBatches(random.nextLong());
@@ -112,11 +114,16 @@ final class CrashingLog {
     pending = List.of();
   }
 
-  private static List<PersistBatch> draw(RandomBatches drawn, List<LogModel> logs) {
+  /** In a skewed log, all groups but one are nearly idle, so that the cleaner relocates their entries. */
+  private int drawGroup(RandomBatches drawn) {
+    return isSkewed && drawn.nextInt(12) > 0 ? 0 : drawn.nextInt(GROUPS);
+  }
+
+  private List<PersistBatch> draw(RandomBatches drawn, List<LogModel> logs) {
     List<LogModel> ahead = copies(logs);
     List<PersistBatch> batches = new ArrayList<>();
     for (int i = 0; i <= drawn.nextInt(4); i++) {
-      int g = drawn.nextInt(GROUPS);
+      int g = drawGroup(drawn);
       PersistBatch batch = drawn.batch(GroupId.of(g), ahead.get(g));
       ahead.get(g).persist(batch);
       batches.add(batch);
@@ -124,8 +131,8 @@ final class CrashingLog {
     return batches;
   }
 
-  private static void compact(SegmentedLog store, RandomBatches drawn, List<LogModel> logs) {
-    int g = drawn.nextInt(GROUPS);
+  private void compact(SegmentedLog store, RandomBatches drawn, List<LogModel> logs) {
+    int g = drawGroup(drawn);
     LogModel log = logs.get(g);
     SnapshotMeta base = log.baseAt(drawn.between(log.base().index(), log.lastIndex()));
     log.compact(base); // a crash may or may not undo the compaction, which the model allows
