@@ -4,8 +4,10 @@ import io.netty.util.NetUtil;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.UnknownHostException;
 import java.util.concurrent.ExecutorService;
@@ -54,6 +56,11 @@ final class AddressLookup implements AutoCloseable {
 
   /** Resolves the address. Listeners of the future run on {@code loop}. */
   Future<SocketAddress> lookUp(SocketAddress socket, EventExecutor loop) {
+    return lookUp(socket, loop, resolver);
+  }
+
+  private Future<SocketAddress> lookUp(
+      SocketAddress socket, EventExecutor loop, HostResolver names) {
     if (!(socket instanceof InetSocketAddress address)) {
       return loop.newSucceededFuture(socket);
     }
@@ -64,16 +71,34 @@ final class AddressLookup implements AutoCloseable {
     }
     Promise<SocketAddress> found = loop.newPromise();
     try {
-      threads.execute(() -> resolve(address, found));
+      threads.execute(() -> resolve(address, names, found));
     } catch (RejectedExecutionException e) {
       found.tryFailure(new UnknownHostException("too many DNS lookups or the transport is closed"));
     }
     return found;
   }
 
-  private void resolve(InetSocketAddress address, Promise<SocketAddress> found) {
+  /** Resolves an address to listen on. Also fails for the name of another machine. */
+  Future<SocketAddress> lookUpOwn(SocketAddress socket, EventExecutor loop) {
+    return socket instanceof InetSocketAddress address && address.isUnresolved()
+        ? lookUp(socket, loop, this::resolveOwn)
+        : loop.newSucceededFuture(socket);
+  }
+
+  private InetAddress resolveOwn(String name) throws UnknownHostException {
+    InetAddress host = resolver.resolve(name);
+    try (Socket probe = new Socket()) {
+      probe.bind(new InetSocketAddress(host, 0));
+      return host;
+    } catch (IOException e) {
+      throw new UnknownHostException(host + ": " + e.getMessage());
+    }
+  }
+
+  private static void resolve(
+      InetSocketAddress address, HostResolver names, Promise<SocketAddress> found) {
     try {
-      InetAddress host = resolver.resolve(address.getHostString());
+      InetAddress host = names.resolve(address.getHostString());
       found.trySuccess(new InetSocketAddress(host, address.getPort()));
     } catch (UnknownHostException | RuntimeException e) {
       found.tryFailure(e);

@@ -14,6 +14,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +39,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. A single I/O thread serves all connections and delivers messages to the host, unless
  * {@link NettyTransportBuilder#ioThreads} is set. {@link #start} throws {@link InvalidConfigException} if the transport
- * can't listen on its address. After the start, messages that can't be sent are dropped and counted, and lost
+ * can't listen on its address. If the address is a name that doesn't resolve to this machine yet, the transport starts, and
+ * listens as soon as it does. After the start, messages that can't be sent are dropped and counted, and lost
  * connections are reopened.
  */
 public final class NettyTransport implements Transport {
@@ -46,6 +49,8 @@ public final class NettyTransport implements Transport {
 
   private static final Logger log = LoggerFactory.getLogger(NettyTransport.class);
   private static final long CLOSE_SECONDS_MAX = 5;
+  private static final long LISTEN_PAUSE_MILLIS = 250;
+  private static final long ATTEMPTS_PER_WARNING = 120;
 
   private enum State {
     NEW,
@@ -119,18 +124,70 @@ public final class NettyTransport implements Transport {
         throw closeAfterBindFailure(address, e);
       }
     }
-    ChannelFuture bound =
-        settings
-            .sockets()
-            .listening(loops, address.socket(), settings.config().reusePort())
-            .childHandler(acceptor.childHandler(address))
-            .bind()
-            .awaitUninterruptibly();
+    Future<SocketAddress> found = lookUp(address).awaitUninterruptibly();
+    if (!found.isSuccess()) {
+      awaitOwnName(address, found.cause(), 0);
+      return;
+    }
+    ChannelFuture bound = bind(address, found.getNow()).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw closeAfterBindFailure(address, bound.cause());
     }
-    listeners.add(bound.channel());
-    log.info("{}: listening on {}", settings.config().self(), bound.channel().localAddress());
+    onListening(bound.channel());
+  }
+
+  /** A container can start before its name is in DNS, or while the name still has its predecessor's address. */
+  private void awaitOwnName(Address address, Throwable cause, long attempts) {
+    if (state == State.CLOSED) {
+      return;
+    }
+    if (attempts % ATTEMPTS_PER_WARNING == 0) {
+      log.warn(
+          "{}: can't listen on {} yet ({}); retrying until the name resolves to this machine",
+          settings.config().self(),
+          address,
+          cause.toString());
+    }
+    Runnable retry =
+        () -> listenAgain(address, failure -> awaitOwnName(address, failure, attempts + 1));
+    var unused = loops.schedule(retry, LISTEN_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void listenAgain(Address address, Consumer<Throwable> onFailure) {
+    Future<SocketAddress> found = lookUp(address);
+    found.addListener(
+        resolved -> {
+          if (!found.isSuccess()) {
+            onFailure.accept(found.cause());
+            return;
+          }
+          ChannelFuture bound = bind(address, found.getNow());
+          bound.addListener(
+              done -> {
+                if (bound.isSuccess()) {
+                  onListening(bound.channel());
+                } else {
+                  onFailure.accept(bound.cause());
+                }
+              });
+        });
+  }
+
+  private Future<SocketAddress> lookUp(Address own) {
+    return settings.addresses().lookUpOwn(own.socket(), loops.next());
+  }
+
+  private ChannelFuture bind(Address address, SocketAddress resolved) {
+    return settings
+        .sockets()
+        .listening(loops, resolved, settings.config().reusePort())
+        .childHandler(acceptor.childHandler(address))
+        .bind();
+  }
+
+  private void onListening(Channel listener) {
+    listeners.add(listener);
+    log.info("{}: listening on {}", settings.config().self(), listener.localAddress());
   }
 
   private InvalidConfigException closeAfterBindFailure(Address address, Throwable cause) {
@@ -138,7 +195,7 @@ public final class NettyTransport implements Transport {
     return new InvalidConfigException("can't listen on " + address + ": " + cause.getMessage());
   }
 
-  /** Returns the first listening TCP address, with the actual port if the system chose one. Empty before the start. */
+  /** Returns the first listening TCP address, with the actual port if the system chose one. Empty until it listens. */
   public Optional<InetSocketAddress> localAddress() {
     return listeners.stream()
         .map(Channel::localAddress)

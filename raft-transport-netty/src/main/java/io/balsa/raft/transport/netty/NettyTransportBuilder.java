@@ -177,7 +177,7 @@ public final class NettyTransportBuilder {
   }
 
   /**
-   * Sets how the host names of peers are resolved. By default, the JVM resolves them and caches each answer for 30 s.
+   * Sets how the host names of peers and of this host are resolved. By default, the JVM resolves them and caches each answer for 30 s.
    * If the addresses change when containers are replaced, set a resolver without a cache, or set the security property
    * {@code networkaddress.cache.ttl} to 0 when your program starts.
    */
@@ -205,7 +205,7 @@ public final class NettyTransportBuilder {
         new NettyTransportConfig(
             self,
             clusterId,
-            listenOn.stream().map(NettyTransportBuilder::resolved).toList(),
+            listenOn,
             frameBytesMax,
             outboundBytesMax,
             connectTimeout,
@@ -215,12 +215,6 @@ public final class NettyTransportBuilder {
             reusePort,
             http);
     return new NettyTransport(config, peers, sockets, resolver, unknownPeers, security());
-  }
-
-  private static Address resolved(Address address) {
-    return address.socket() instanceof InetSocketAddress tcp && tcp.isUnresolved()
-        ? new Address(new InetSocketAddress(tcp.getHostString(), tcp.getPort()), address.usesTls())
-        : address;
   }
 
   private ConnectionSecurity security() {

@@ -269,6 +269,26 @@ final class NettyTransportTest {
   }
 
   @Test
+  void listensOnceOwnNameResolvesToThisMachine() throws Exception {
+    AtomicInteger lookups = new AtomicInteger();
+    HostResolver dns =
+        name ->
+            switch (lookups.getAndIncrement()) {
+              case 0 -> InetAddress.getByName("203.0.113.77"); // the previous container
+              case 1 -> throw new UnknownHostException(name);
+              default -> InetAddress.getByName("127.0.0.1");
+            };
+    NettyTransport b = track(builder(B).bind("http://b.example:0").hostResolver(dns).build());
+    RecordingInbound heard = new RecordingInbound();
+    b.start(heard);
+    await(() -> b.localAddress().isPresent(), b);
+
+    NettyTransport a = start(A, new RecordingInbound());
+    join(a, b);
+    sendUntilHeard(a, heard);
+  }
+
+  @Test
   void occupiedPortIsReported() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       NettyTransport a = track(NettyTransport.builder(A).bind(addressOf(taken)).build());
