@@ -100,21 +100,31 @@ final class LogUploader {
     }
   }
 
-  /** Begins at the oldest entry of the log, because another leader may be beginning the timeline at an earlier state. */
   private void beginTimeline() {
-    session.then(READ, node.queryApplied(Position::of), this::beginBefore, this::beginTimeline);
-  }
-
-  private void beginBefore(Position state) {
-    startMillis = state.point().timeMillis();
     session.then(
         READ,
-        read(Math.max(1, Math.min(state.index(), node.status().firstIndex()))),
+        node.queryApplied(Position::of),
+        state -> {
+          startMillis = state.point().timeMillis();
+          skipToOldest(state);
+        },
+        this::beginTimeline);
+  }
+
+  private void skipToOldest() {
+    session.then(READ, node.queryApplied(Position::of), this::skipToOldest, this::skipToOldest);
+  }
+
+  /** Continues at the oldest entry of the log, because another leader may be uploading an earlier state than this one. */
+  private void skipToOldest(Position state) {
+    session.then(
+        READ,
+        read(Math.max(sealed.index() + 1, Math.min(state.index(), node.status().firstIndex()))),
         oldest -> {
           enqueue(oldest.isEmpty() ? state : Position.of(oldest.get(0)), Bytes.EMPTY);
           poll();
         },
-        this::beginTimeline);
+        this::skipToOldest);
   }
 
   private void poll() {
@@ -206,21 +216,10 @@ final class LogUploader {
             logger.warn(
                 "archive: entry {} was compacted before its upload; continuing with a new snapshot",
                 last + 1);
-            skipToState();
+            skipToOldest();
           }
         },
         this::skipCompacted);
-  }
-
-  private void skipToState() {
-    session.then(
-        READ,
-        node.queryApplied(Position::of),
-        state -> {
-          enqueue(state, Bytes.EMPTY);
-          poll();
-        },
-        this::skipToState);
   }
 
   private void enqueue(Position last, Bytes body) {

@@ -66,7 +66,7 @@ final class ArchiveOracle {
   private void noteCompaction(NodeStatus node, String timeline) {
     long compacted = node.firstIndex() - 1;
     try {
-      // The archiver then skips to its current state.
+      // The archiver may then skip as far as its current state.
       boolean isBehind =
           compacted > 0
               && !timeline.isEmpty()
