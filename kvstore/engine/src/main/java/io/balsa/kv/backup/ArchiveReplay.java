@@ -158,9 +158,18 @@ public final class ArchiveReplay {
     position = new LogPoint(last.index(), last.timeMillis());
   }
 
+  /** Reports a replayed state that differs from the cluster's. A retry can't help. */
+  public static final class DivergedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private DivergedException(String message) {
+      super(message);
+    }
+  }
+
   private void finishSegment() throws IOException {
     if (expected.isPresent() && !expected.get().equals(Checkpoint.of(state))) {
-      throw new IOException(
+      throw new DivergedException(
           "the replayed state differs from the cluster's state in "
               + object
               + ", at "

@@ -265,6 +265,7 @@ final class BackupCommandTest {
       // Another state with an earlier index stands for a replay that has skipped commands.
       timeline.restoreSnapshot(state, timeline.snapshots().get(0));
       assertThatThrownBy(() -> replay.advance(Moment.LATEST))
+          .isInstanceOf(ArchiveReplay.DivergedException.class)
           .hasMessageContaining("differs from the cluster's state in log/");
     }
   }

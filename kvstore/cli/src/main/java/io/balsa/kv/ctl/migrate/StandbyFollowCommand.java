@@ -89,6 +89,9 @@ final class StandbyFollowCommand implements Callable<Integer> {
         }
       } catch (ArchiveException | InterruptedIOException e) {
         throw e;
+      } catch (ArchiveReplay.DivergedException e) {
+        throw new CtlException(
+            e.getMessage() + ". Create the standby cluster again: it may contain wrong changes");
       } catch (IOException e) {
         say("Can't follow the archive (" + e.getMessage() + "); retrying");
       }
