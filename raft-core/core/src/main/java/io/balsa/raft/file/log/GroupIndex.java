@@ -33,7 +33,7 @@ final class GroupIndex {
   /** The cached result of {@link #oldestSegment()}, or 0. */
   private long oldestSegment;
 
-  /** Maps the first index of each term to the term. Also has each entry that recovery found before its predecessor. */
+  /** Maps the first index of each term to the term. A term repeats if recovery found its entries out of order. */
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   private final TreeMap<Long, MembershipEntry> memberships = new TreeMap<>();
@@ -150,8 +150,8 @@ final class GroupIndex {
 
   private void place(Entry entry, long location, long bytes) {
     int at = (int) (entry.index() - firstIndex());
-    boolean followsKnown = at > 0 && locations.get(at - 1) != EntryLocation.UNKNOWN;
-    if (!followsKnown || terms.floorEntry(entry.index()).getValue() != entry.term()) {
+    Map.Entry<Long, Long> run = terms.floorEntry(entry.index());
+    if (run == null || run.getValue() != entry.term()) {
       terms.put(entry.index(), entry.term());
     }
     if (entry.kind() == Entry.Kind.MEMBERSHIP) {

@@ -180,7 +180,10 @@ public final class SegmentedLog implements LogStore {
     lock.writeLock().lock();
     try {
       batch.hardState().ifPresent(index::setHardState);
-      batch.resetTo().ifPresent(index::reset);
+      if (batch.resetTo().isPresent()) {
+        index.reset(batch.resetTo().get());
+        cleaner.markDue();
+      }
       for (int i = 0; i < locations.length; i++) {
         Entry entry = batch.entries().get(i);
         index.append(entry, locations[i], EntryLayout.sizeOf(entry));
