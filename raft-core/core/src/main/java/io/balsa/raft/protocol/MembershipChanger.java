@@ -148,10 +148,15 @@ final class MembershipChanger {
    * could never join a group that the other voters have started without it.
    *
    * <p>The node's request may arrive late, after the node has been admitted. The leader therefore demotes only a voter
-   * that doesn't respond to heartbeats. The remaining voters in contact must form a quorum, so that the demotion can't
-   * block the group.
+   * that doesn't respond to heartbeats, and has acknowledged no entry that is newer than its first request. The remaining
+   * voters in contact must form a quorum, so that the demotion can't block the group.
    */
-  void demoteBlankVoter(LeaderState leader, NodeId node) {
+  void demoteBlankVoter(LeaderState leader, NodeId node, long requestId) {
+    long since = leader.blankSince.computeIfAbsent(requestId, id -> state.log.last().index());
+    Progress progress = leader.progress.get(node);
+    if (progress != null && progress.matchIndex() > since) {
+      return;
+    }
     Membership current = state.membership();
     SortedSet<NodeId> voters = new TreeSet<>(current.voters());
     boolean isSilentVoter = voters.remove(node) && !isInContact(leader, node);

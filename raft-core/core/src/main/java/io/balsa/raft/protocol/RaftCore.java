@@ -557,7 +557,7 @@ public final class RaftCore {
           .ifPresent(
               leader -> {
                 if (request.isFromBlankNode()) {
-                  membershipChanger.demoteBlankVoter(leader, from);
+                  membershipChanger.demoteBlankVoter(leader, from, request.readId());
                 }
                 leaderRules.onReadIndexRequest(leader, from, request);
               });

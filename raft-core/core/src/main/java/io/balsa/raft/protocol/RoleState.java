@@ -120,6 +120,9 @@ sealed interface RoleState {
      */
     final Map<NodeId, Long> blankLearnerReads = new TreeMap<>();
 
+    /** The end of the log when the first request of each start with a blank disk arrived, by the id of the request. */
+    final Map<Long, Long> blankSince = new TreeMap<>();
+
     final LeaderLease lease;
     final UncommittedBytes uncommitted;
 
