@@ -83,7 +83,7 @@ public final class OfflineLog {
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
     RestoredState restored = log.open(group);
-    if (restored.isEmpty()) {
+    if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
       throw new StorageException(
           group + ": the log is empty and can't be recovered. Nothing was written");
     }

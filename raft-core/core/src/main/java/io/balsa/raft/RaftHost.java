@@ -17,6 +17,7 @@ import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.util.Collection;
+import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ public final class RaftHost implements AutoCloseable {
    *
    * @param initialVoters the voters of a new group; see {@link RaftNode.Builder#initialVoters}. They don't include this
    *     host if it joins an existing group
+   * @throws IllegalStateException if the replica was {@linkplain #deleteGroup deleted}, and this host is an initial voter
    * @throws io.balsa.raft.model.StorageException if the group can't be recovered; the group then isn't started
    * @throws io.balsa.raft.model.NodeStoppedException if the host has stopped
    */
@@ -84,6 +86,35 @@ public final class RaftHost implements AutoCloseable {
    */
   public RaftWitness openWitness(GroupId group, Membership initial) {
     return new RaftWitness(openGroup(group, new WitnessState(), initial));
+  }
+
+  /** Returns the groups of which this host stores a replica, open or not. Doesn't block. */
+  public SortedSet<GroupId> groups() {
+    return driver.storedGroups().existing();
+  }
+
+  /** Returns the groups whose replicas were {@linkplain #deleteGroup deleted}, and haven't returned. Doesn't block. */
+  public SortedSet<GroupId> deletedGroups() {
+    return driver.storedGroups().deleted();
+  }
+
+  /**
+   * Closes this host's replica of a group, and deletes its log and its snapshots. Blocks until the deletion is durable.
+   * Idempotent. After a crash or an exception, the replica is either complete or one of the {@link #deletedGroups}.
+   *
+   * <p>Remove the replica from its group first: to the other members, a deletion is a lost disk. To delete a whole
+   * group, first remove all voters but one, so that hosts that miss the deletion can't elect a leader. Delete the files of
+   * a durable state machine after this call, and at each start for all {@link #deletedGroups}.
+   *
+   * <p>A tombstone remains, even if the group is unknown, so this host never creates the group again. The replica can
+   * return: open it with {@link Membership#NONE} and an empty state machine, and add it to the group.
+   *
+   * @throws io.balsa.raft.model.StorageException if the log can't be written
+   * @throws io.balsa.raft.model.NodeStoppedException if the host has stopped
+   * @throws IllegalStateException on the host's own threads, for example in a callback
+   */
+  public void deleteGroup(GroupId group) {
+    driver.deleteGroup(group);
   }
 
   HostDriver driver() {

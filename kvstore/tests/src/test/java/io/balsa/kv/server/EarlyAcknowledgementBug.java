@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -9,6 +10,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 
 /**
  * A planted bug: reports batches as durable while they are only in memory, and writes them up to two seconds later. A killed
@@ -25,6 +27,11 @@ final class EarlyAcknowledgementBug implements LogStore {
 
   EarlyAcknowledgementBug(LogStore store) {
     this.store = store;
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    return store.groups();
   }
 
   @Override

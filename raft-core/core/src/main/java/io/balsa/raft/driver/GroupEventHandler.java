@@ -70,7 +70,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** The last index of the incoming snapshot, as last reported to the core; 0 if no snapshot is being received. */
   private long incomingThrough;
 
-  /** The latest durable term. Written by the log writer. */
+  /** The latest durable term; 0 until a blank node's admission is durable. Written by the log writer. */
   private volatile long durableTerm;
 
   private long submittedPersistId;
@@ -106,8 +106,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       RaftCore core,
       GroupApplier<R> applier,
       SnapshotSender snapshotSender,
-      PublishedStatus publishedStatus,
-      long durableTerm) {
+      PublishedStatus publishedStatus) {
     HostContext host = context.host();
     this.context = context;
     this.core = core;
@@ -120,7 +119,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
     this.publishedStatus = publishedStatus;
-    this.durableTerm = durableTerm;
+    this.durableTerm = core.status().participation() == Participation.BLANK ? 0 : core.term();
   }
 
   GroupId group() {

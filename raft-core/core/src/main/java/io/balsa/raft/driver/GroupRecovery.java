@@ -38,6 +38,8 @@ public record GroupRecovery(
    *   never used           S or D                       the log was lost, with this node's    refuse
    *                                                     votes (a node stores a term before
    *                                                     its first snapshot)
+   *   tombstone            none                         a deleted replica returns             lift the tombstone
+   *   tombstone            S or D                       the state wasn't deleted              refuse
    *   used                 S < base and D < base        the state was lost or replaced by     refuse (trap L25)
    *                                                     an old backup
    *   used                 D ≥ S, base ≤ D ≤ last       normal with a durable state machine   continue after D
@@ -62,6 +64,12 @@ public record GroupRecovery(
       Membership initial) {
     EntryId snapshotEnd = snapshot.map(SnapshotMeta::last).orElse(EntryId.ZERO);
     EntryId stateEnd = lastApplied.orElse(EntryId.ZERO);
+    if (restored.hardState().isTombstone()) {
+      refuseIf(
+          snapshotEnd.index() > 0 || stateEnd.index() > 0,
+          group + " was deleted on this host, but its state still exists. Delete the state first");
+      return returnAfterDeletion(group, restored, initial);
+    }
     if (restored.isEmpty()) {
       refuseIf(
           snapshotEnd.index() > 0 || stateEnd.index() > 0,
@@ -126,6 +134,21 @@ public record GroupRecovery(
     }
     SnapshotMeta initial = SnapshotMeta.initial(membership);
     RestoredState log = resetTo(restored, initial);
+    return new GroupRecovery(
+        Optional.of(resetBatch(group, restored, log)), Optional.empty(), log, EntryId.ZERO);
+  }
+
+  private static GroupRecovery returnAfterDeletion(
+      GroupId group, RestoredState restored, Membership initial) {
+    if (!initial.voters().isEmpty()) {
+      throw new IllegalStateException(
+          group
+              + " was deleted on this host, and can't be created again. Give a new group a new id."
+              + " To join the existing group, open it with Membership.NONE");
+    }
+    HardState kept = new HardState(restored.hardState().term(), restored.hardState().votedFor());
+    RestoredState log =
+        new RestoredState(restored.incarnation(), kept, SnapshotMeta.NONE, List.of(), 0, List.of());
     return new GroupRecovery(
         Optional.of(resetBatch(group, restored, log)), Optional.empty(), log, EntryId.ZERO);
   }

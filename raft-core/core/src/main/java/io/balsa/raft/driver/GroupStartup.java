@@ -47,12 +47,7 @@ final class GroupStartup<R> {
   }
 
   GroupDriver<R> open(Membership initial, Map<GroupId, GroupDriver<?>> groups) {
-    if (group.equals(GroupId.HOST)) {
-      throw new IllegalArgumentException(group + " is reserved for messages between hosts");
-    }
-    if (groups.containsKey(group)) {
-      throw new IllegalArgumentException(group + " is already open on this host");
-    }
+
     if (initial.contains(host.self()) && initial.isWitness(host.self()) != isWitness()) {
       throw new IllegalArgumentException(
           group
@@ -95,6 +90,7 @@ final class GroupStartup<R> {
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(), lastApplied, initial);
     recovery.write().ifPresent(batch -> driver.await(host.writer().write(batch)));
+    driver.storedGroups().onOpened(group);
     recovery
         .restore()
         .ifPresent(
@@ -161,8 +157,7 @@ final class GroupStartup<R> {
     applier.raiseLocalReadFloor(log.hardState().lostThrough());
     SnapshotSender sender = new SnapshotSender(context, applier, firstTransferId);
     GroupEventHandler<R> eventHandler =
-        new GroupEventHandler<>(
-            context, core, applier, sender, publishedStatus, log.hardState().term());
+        new GroupEventHandler<>(context, core, applier, sender, publishedStatus);
     GroupDriver<R> groupDriver =
         new GroupDriver<>(driver, context, applier, eventHandler, publishedStatus);
     groups.put(group, groupDriver);

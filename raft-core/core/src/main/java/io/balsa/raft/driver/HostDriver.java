@@ -28,6 +28,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,6 +61,7 @@ public final class HostDriver implements AutoCloseable {
 
   private final HostContext context;
   private final Transport transport;
+  private final StoredGroups storedGroups;
   private final HostEventHandler eventHandler;
   private final EventLoop eventLoop;
   private final Lane stopLane;
@@ -129,6 +131,7 @@ public final class HostDriver implements AutoCloseable {
             logStore,
             snapshotStore,
             this::fail);
+    this.storedGroups = new StoredGroups(this, context);
   }
 
   private void startStallDetector() {
@@ -162,6 +165,7 @@ public final class HostDriver implements AutoCloseable {
     host.startStallDetector();
     try {
       logStore.claim(self);
+      host.storedGroups.recover();
       transport.start(host.new InboundHandler());
     } catch (RuntimeException | Error e) {
       host.close();
@@ -182,6 +186,7 @@ public final class HostDriver implements AutoCloseable {
     checkNotOwnThread();
     GroupDriver<R> opened;
     synchronized (openLock) {
+      checkClosed(group);
       try {
         opened = new GroupStartup<>(this, context, group, stateMachine).open(initial, groups);
       } catch (StorageException e) {
@@ -193,6 +198,34 @@ public final class HostDriver implements AutoCloseable {
       opened.stop(reason);
     }
     return opened;
+  }
+
+  /** See {@link io.balsa.raft.RaftHost#deleteGroup}. */
+  public void deleteGroup(GroupId group) {
+    checkNotOwnThread();
+    Optional.ofNullable(groups.get(group)).ifPresent(GroupDriver::close);
+    synchronized (openLock) {
+      checkClosed(group);
+      try {
+        storedGroups.delete(group);
+      } catch (StorageException e) {
+        throw stopReason.get() == null ? e : stopReason();
+      }
+    }
+    log.info("{}: deleted its replica of {}", context.self(), group);
+  }
+
+  private void checkClosed(GroupId group) {
+    if (group.equals(GroupId.HOST)) {
+      throw new IllegalArgumentException(group + " is reserved for messages between hosts");
+    }
+    if (groups.containsKey(group)) {
+      throw new IllegalArgumentException(group + " is already open on this host");
+    }
+  }
+
+  public StoredGroups storedGroups() {
+    return storedGroups;
   }
 
   /** Makes the host stop as soon as one of its groups fails. */

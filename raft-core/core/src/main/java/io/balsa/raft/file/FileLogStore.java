@@ -4,6 +4,7 @@ import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.log.SegmentedLog;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -11,6 +12,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.SortedMap;
 
 /**
  * A log store in plain files. All groups of a host share one sequence of segment files with checksums. Writes that are
@@ -49,6 +51,11 @@ public final class FileLogStore implements LogStore {
   @Override
   public void claim(NodeId node) {
     log.claim(node);
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    return log.groups();
   }
 
   @Override

@@ -179,6 +179,20 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public void delete(GroupId group) {
+
+    Path file = committedFile(group);
+    try {
+      if (disk.exists(file)) {
+        disk.delete(file);
+        disk.force(directory);
+      }
+    } catch (IOException e) {
+      throw new StorageException("can't delete " + file + ": " + e.getMessage(), e);
+    }
+  }
+
+  @Override
   public void close() {
     openWriters.values().forEach(FileWriter::close);
     try {

@@ -18,6 +18,7 @@ import io.balsa.raft.spi.LogStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,16 @@ public final class MemoryLogStore implements LogStore {
             "the log belongs to node " + disk.node + ", so " + node + " can't use it");
       }
       disk.node = node;
+    }
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    synchronized (disk) {
+      checkUsable();
+      SortedMap<GroupId, HardState> states = new TreeMap<>();
+      disk.logs.forEach((group, log) -> states.put(group, log.hardState));
+      return states;
     }
   }
 

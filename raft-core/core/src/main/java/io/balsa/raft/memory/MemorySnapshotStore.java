@@ -93,6 +93,15 @@ public final class MemorySnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public void delete(GroupId group) {
+    synchronized (disk) {
+      checkUsable();
+
+      disk.committed.remove(group);
+    }
+  }
+
+  @Override
   public void close() {
     synchronized (disk) {
       closed = true;

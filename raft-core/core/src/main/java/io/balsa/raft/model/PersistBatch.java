@@ -11,7 +11,8 @@ import java.util.Optional;
  *
  * @param persistId the number of the batch: 1, 2, 3 … Writes are acknowledged by this number and never by a log index,
  *     because an index can be written more than once
- * @param resetTo the snapshot that replaces the whole log. The log then continues after the snapshot's last entry
+ * @param resetTo the snapshot that replaces the whole log. The log then continues after the snapshot's last entry.
+ *     The deletion of a replica resets its log to {@link SnapshotMeta#NONE}, so the base can decrease
  * @param entries consecutive entries, which replace all stored entries from the first new index onwards
  */
 public record PersistBatch(

@@ -54,6 +54,8 @@ final class BlankDiskGuard {
    * During this time, the node also doesn't start elections, because an old membership in its incomplete log may still
    * list the node as a voter.
    *
+   * A replica that returns after its deletion is blank too. It has kept its term and its vote, and is no initial voter.
+   *
    * A refused voter sends the same request. The leader doesn't respond to a voter, but tells its operator of the loss.
    *
    * The leader may not notice that a learner has lost its disk. For commits, the leader therefore ignores the
@@ -101,6 +103,7 @@ final class BlankDiskGuard {
     this.readId = random.nextLong() | Long.MIN_VALUE;
     this.probeTerm = random.nextLong(1, Long.MAX_VALUE);
     this.probeTermSince = state.now;
+    this.groupTerm = state.term();
     this.requestedAt = state.now - state.config.heartbeatIntervalNanos();
     this.isMajorityEnough = state.config.bootstrapQuorum() == BootstrapQuorum.MAJORITY;
     this.participation = isBlank ? Participation.BLANK : Participation.MEMBER;
@@ -197,11 +200,15 @@ final class BlankDiskGuard {
    */
   private void becomeMember(NodeId leader, long term, EntryId lostThrough) {
     participation = Participation.MEMBER;
-    state.enterTerm(term);
-    state.voteFor(leader);
+    if (term > state.term()) {
+      state.enterTerm(term);
+    }
+    if (term == state.term() && state.votedFor().isEmpty()) {
+      state.voteFor(leader);
+    }
     state.recordLostThrough(lostThrough);
     state.outbox.sendAfterPersist(
-        leader, new HeartbeatResponse(term, 0, false)); // the leader can start replication
+        leader, new HeartbeatResponse(state.term(), 0, false)); // starts the replication
   }
 
   /** Handles a pre-vote response, which may refer to a request that this node sent before it restarted. */

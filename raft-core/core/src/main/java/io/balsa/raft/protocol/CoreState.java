@@ -178,8 +178,9 @@ final class CoreState {
 
   /** Returns whether the disk is blank and this node must ask other voters whether it has lost its data. */
   boolean isBlank() {
-    return term == 0
-        && votedFor.isEmpty()
+    // A replica that returns after its deletion has a term, but no leader has admitted it.
+    boolean awaitsAdmission = membership().voters().isEmpty() && lostThrough.equals(EntryId.ZERO);
+    return (awaitsAdmission || (term == 0 && votedFor.isEmpty()))
         && log.last().equals(EntryId.ZERO)
         && !quorum.isMetBy(self()::equals);
   }

@@ -2,6 +2,7 @@ package io.balsa.raft.spi;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
@@ -9,6 +10,7 @@ import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import java.util.List;
+import java.util.SortedMap;
 
 /**
  * The durable logs and hard states of all groups of one host.
@@ -30,6 +32,14 @@ public interface LogStore extends AutoCloseable {
    * @throws StorageException if the id can't be read or written
    */
   void claim(NodeId node);
+
+  /**
+   * Returns the hard state of every group that was ever opened, including the {@linkplain HardState#isTombstone
+   * tombstones} of deleted replicas. Called at each start of the host. No other call runs concurrently.
+   *
+   * @throws StorageException if the log is corrupt or can't be read
+   */
+  SortedMap<GroupId, HardState> groups();
 
   /**
    * Recovers the log and the hard state of a group.

@@ -37,6 +37,9 @@ public interface SnapshotStore extends AutoCloseable {
    */
   InputStream open(GroupId group, SnapshotMeta meta);
 
+  /** Deletes the group's committed snapshot, if there is one. The deletion must be durable on return. */
+  void delete(GroupId group);
+
   @Override
   void close();
 

@@ -3,6 +3,7 @@ package io.balsa.raft.driver;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -10,6 +11,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import java.util.List;
+import java.util.SortedMap;
 
 /** A log store whose disk can be made to fail, to stall or to be full. */
 final class FaultyLogStore implements LogStore {
@@ -59,6 +61,11 @@ final class FaultyLogStore implements LogStore {
 
   boolean calledAfterFailure() {
     return calledAfterFailure;
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    return store.groups();
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -24,6 +25,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
@@ -97,6 +100,26 @@ public final class RocksLogStore implements LogStore {
   public void claim(NodeId node) {
     checkUsable();
     OwnerFile.claim(Disk.ofSystem(), Path.of(db.getName()), node);
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    checkUsable();
+    SortedMap<GroupId, HardState> states = new TreeMap<>();
+    try (RocksIterator rocks = db.newIterator(database.reading())) {
+      rocks.seekToFirst();
+      while (rocks.isValid() && KeyLayout.groupOf(rocks.key()) >= 0) {
+        GroupId group = new GroupId(KeyLayout.groupOf(rocks.key()));
+        byte[] key = KeyLayout.key(group, Kind.HARD_STATE);
+        byte[] value = db.get(database.reading(), key);
+        states.put(group, value == null ? HardState.INITIAL : RowCodec.decodeHardState(key, value));
+        rocks.seek(KeyLayout.keyAfter(group));
+      }
+      rocks.status();
+      return states;
+    } catch (RocksDBException e) {
+      throw RocksFailures.of("can't list the groups", e);
+    }
   }
 
   @Override

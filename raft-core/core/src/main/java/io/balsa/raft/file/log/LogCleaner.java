@@ -71,6 +71,12 @@ final class LogCleaner {
     cleanAt = appender.currentSegment();
   }
 
+  /** Deletes the segments that the reset of a group's log has freed. Needs no space: the next write does the copying. */
+  void onReset() {
+    cleanAt = 0;
+    deleteUnused();
+  }
+
   private boolean isTooLarge() {
     long liveBytes = groups.stream().mapToLong(GroupIndex::liveBytes).sum();
     return (segments.size() - 2) * spare.segmentBytes() > 2 * liveBytes;

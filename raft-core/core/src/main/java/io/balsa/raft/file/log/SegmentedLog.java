@@ -5,6 +5,7 @@ import io.balsa.raft.file.format.OwnerFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -121,6 +123,14 @@ public final class SegmentedLog implements LogStore {
   }
 
   @Override
+  public SortedMap<GroupId, HardState> groups() {
+    checkUsable();
+    SortedMap<GroupId, HardState> states = new TreeMap<>();
+    groups.forEach((group, index) -> states.put(group, index.hardState()));
+    return states;
+  }
+
+  @Override
   public RestoredState open(GroupId group) {
     return write(
         () -> {
@@ -160,6 +170,9 @@ public final class SegmentedLog implements LogStore {
             appendedBatches++;
           }
           appender.flush();
+          if (batches.stream().anyMatch(batch -> batch.resetTo().isPresent())) {
+            cleaner.onReset();
+          }
           appendedBatches = 0;
           return true;
         });

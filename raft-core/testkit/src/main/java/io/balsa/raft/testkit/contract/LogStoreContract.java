@@ -18,6 +18,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -135,6 +136,27 @@ public abstract class LogStoreContract {
         new HardState(4, Optional.of(NodeId.of("n1")), new EntryId(2, 7), new EntryId(3, 9));
     persist(hardState(written));
     assertThat(reopened().hardState()).isEqualTo(written);
+  }
+
+  @Test
+  void deletedGroupIsListedAndItsLogCanStartAgain() throws Exception {
+    HardState tombstone = new HardState(4, Optional.of(NodeId.of("n1"))).tombstone();
+    store.open(GROUP);
+    store.open(GroupId.of(8));
+    append(command(1, 1), command(1, 2), membership(4, 3, ONE));
+    store.compact(GROUP, new SnapshotMeta(id(1, 2), new MembershipEntry(EntryId.ZERO, TWO)));
+    persist(
+        new PersistBatch(
+            GROUP, 1, Optional.of(tombstone), Optional.of(SnapshotMeta.NONE), List.of()));
+
+    store = reopen(store);
+    assertThat(store.groups())
+        .isEqualTo(Map.of(GROUP, tombstone, GroupId.of(8), HardState.INITIAL));
+    assertThat(store.open(GROUP))
+        .isEqualTo(new RestoredState(2, tombstone, SnapshotMeta.NONE, List.of(), 0, List.of()));
+    append(command(1, 1));
+    assertThat(reopened().lastIndex()).isEqualTo(1);
+    assertThat(read(1, 100)).containsExactly(command(1, 1));
   }
 
   @Test

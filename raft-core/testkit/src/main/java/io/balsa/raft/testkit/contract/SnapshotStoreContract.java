@@ -90,6 +90,17 @@ public abstract class SnapshotStoreContract {
   }
 
   @Test
+  void deletionRemovesTheSnapshotOfOneGroup() throws Exception {
+    save(meta(1, 10), content(1, 100));
+    store.delete(GroupId.of(4));
+    assertThat(store.latest(GROUP)).isPresent();
+
+    store.delete(GROUP);
+    store = reopen(store);
+    assertThat(store.latest(GROUP)).isEmpty();
+  }
+
+  @Test
   void secondWriterDiscardsFirstOne() throws Exception {
     SnapshotStore.Writer first = store.create(GROUP, meta(1, 10));
     first.write(Bytes.wrap(content(1, 100_000)));

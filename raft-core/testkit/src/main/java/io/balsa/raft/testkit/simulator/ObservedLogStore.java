@@ -2,6 +2,7 @@ package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
@@ -10,6 +11,7 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 
 /** Reports the default group's calls of a log store to the {@link ExpectedLog}, and passes their crash points. */
 final class ObservedLogStore implements LogStore {
@@ -21,6 +23,11 @@ final class ObservedLogStore implements LogStore {
     this.life = life;
     this.store = store;
     this.expected = life.node().log();
+  }
+
+  @Override
+  public SortedMap<GroupId, HardState> groups() {
+    return store.groups();
   }
 
   @Override

@@ -38,6 +38,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public void delete(GroupId group) {
+    store.delete(group);
+  }
+
+  @Override
   public void close() {
     store.close();
   }

@@ -68,6 +68,16 @@ public final class KeyLayout {
         && key[8] == kind.code;
   }
 
+  /** Returns a key between the rows of this group and those of the next one. */
+  public static byte[] keyAfter(GroupId group) {
+    return key(group.value() + 1, Kind.FORMAT, 0);
+  }
+
+  /** Returns the group in a key; negative for the row of the whole store. */
+  public static long groupOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong();
+  }
+
   /** Returns the index in a key. The key must have been checked with {@link #belongs}. */
   public static long indexOf(byte[] key) {
     return ByteBuffer.wrap(key).getLong(INDEX_AT);

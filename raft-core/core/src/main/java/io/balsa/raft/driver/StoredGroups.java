@@ -1,0 +1,73 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.PersistBatch;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Lists and deletes the replicas in a host's stores. Any thread may list them; the host serializes all other calls.
+ *
+ * <p>One atomic write replaces the log with a tombstone, and decides the deletion. The snapshots are deleted afterwards,
+ * and again at each start. In the other order, a crash could leave a compacted log without its snapshot.
+ */
+public final class StoredGroups {
+  private final HostDriver driver;
+  private final HostContext host;
+
+  /** A copy of the log store's list, which can be read without blocking. */
+  private final Map<GroupId, Boolean> isDeleted = new ConcurrentHashMap<>();
+
+  StoredGroups(HostDriver driver, HostContext host) {
+    this.driver = driver;
+    this.host = host;
+  }
+
+  /** Reads the list, and finishes the deletions that a crash has interrupted. */
+  void recover() {
+    host.logStore().groups().forEach((group, state) -> isDeleted.put(group, state.isTombstone()));
+    deleted().forEach(host.snapshotStore()::delete);
+  }
+
+  public SortedSet<GroupId> existing() {
+    return list(false);
+  }
+
+  public SortedSet<GroupId> deleted() {
+    return list(true);
+  }
+
+  private SortedSet<GroupId> list(boolean deleted) {
+    SortedSet<GroupId> groups = new TreeSet<>(isDeleted.keySet());
+    groups.removeIf(group -> isDeleted.getOrDefault(group, false) != deleted);
+    return groups;
+  }
+
+  void onOpened(GroupId group) {
+    isDeleted.put(group, false);
+  }
+
+  /** Deletes a closed replica. Blocks. */
+  void delete(GroupId group) {
+    HardState tombstone = host.logStore().open(group).hardState().tombstone();
+    PersistBatch batch =
+        new PersistBatch(
+            group, 1, Optional.of(tombstone), Optional.of(SnapshotMeta.NONE), List.of());
+    driver.await(host.writer().write(batch));
+    isDeleted.put(group, true);
+    try {
+      host.snapshotStore().delete(group);
+    } catch (StorageException e) {
+      // The replica must not return while a power failure could bring its snapshot back.
+      host.failStop().fail(group + ": can't delete the snapshots", e);
+      throw e;
+    }
+  }
+}
