@@ -96,7 +96,10 @@ public final class OfflineLog {
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
     Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
     Membership soleVoter =
-        Membership.ofVoters(List.of(self)).withEndpoints(old.endpoints()).withData(data.apply(old));
+        Membership.ofVoters(List.of(self))
+            .withEndpoints(old.endpoints())
+            .withVersions(old.versions())
+            .withData(data.apply(old));
     log.persist(
         List.of(
             new PersistBatch(

@@ -85,6 +85,9 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * Proposes a command. A follower forwards the command to the leader.
    *
+   * <p>If this node doesn't know yet that all members have the command's {@link StateMachine#requiredVersion}, it first
+   * asks the leader. This adds to the timeout, and later commands can overtake the command.
+   *
    * <p>The future completes when this node has applied the command, or when the command has been refused or rejected.
    * If the outcome can't be determined, the future completes with {@link Outcome.Unknown}, at the latest after
    * {@link RaftConfig.Builder#proposalTimeout}. The only possible exception is
@@ -95,14 +98,16 @@ public final class RaftNode<R> implements AutoCloseable {
         driver.metrics().isEnabled()
             ? new MeasuredProposal<>(driver)
             : new PendingProposal<>(driver);
+    int version;
     try {
       stateMachine.validate(command);
+      version = stateMachine.version() == 0 ? 0 : stateMachine.requiredVersion(command);
     } catch (RuntimeException e) {
       // Nothing was proposed, so any exception can be treated as a refusal.
       pending.onRefused(e.getMessage() == null ? e.toString() : e.getMessage());
       return pending;
     }
-    driver.propose(command, pending);
+    driver.versionGate().propose(command, version, pending);
     return pending;
   }
 

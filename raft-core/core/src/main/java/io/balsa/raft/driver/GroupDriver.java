@@ -48,6 +48,7 @@ public final class GroupDriver<R> {
   private final Completions completions;
   private final AtomicBoolean isExpiryScheduled = new AtomicBoolean();
   private final StopFuture stopped;
+  private final VersionGate<R> versionGate;
 
   /** The tasks that must still run before the group stops, the latest first. */
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
@@ -69,12 +70,17 @@ public final class GroupDriver<R> {
     this.publishedStatus = publishedStatus;
     this.completions = new Completions(context.host().applyThreads());
     this.stopped = new StopFuture(this);
+    this.versionGate = new VersionGate<>(this, context.host());
   }
 
   /** Adds the group to the event loop, unless it was started or closed before. Blocks. */
   public void start() {
     driver.checkNotOwnThread();
     driver.await(driver.onLoop(loop -> loop.add(eventHandler)));
+  }
+
+  public VersionGate<R> versionGate() {
+    return versionGate;
   }
 
   public void propose(Bytes command, ProposalListener<R> listener) {

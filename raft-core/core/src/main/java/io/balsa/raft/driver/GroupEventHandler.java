@@ -403,6 +403,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     if (membership != knownToTransport) {
       peers.add(group(), knownToTransport, membership);
       kindCheck.onMembership(membership);
+      // This stops the applier before it receives the entries or the snapshot of this iteration.
+      VersionGate.tooOld(group(), context.stateMachine(), membership)
+          .ifPresent(e -> context.failStop().fail(String.valueOf(e.getMessage()), e));
       knownToTransport = membership;
       mayHaveFormerPeers = true;
     }

@@ -5,6 +5,7 @@ import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RestoredState;
@@ -89,6 +90,11 @@ final class GroupStartup<R> {
             : Optional.empty();
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(), lastApplied, initial);
+    Membership latest = recovery.log().membershipAt(Long.MAX_VALUE).membership();
+    Optional<InvalidConfigException> tooOld = VersionGate.tooOld(group, stateMachine, latest);
+    if (tooOld.isPresent()) {
+      throw tooOld.get();
+    }
     recovery.write().ifPresent(batch -> driver.await(host.writer().write(batch)));
     driver.storedGroups().onOpened(group);
     recovery
@@ -114,7 +120,7 @@ final class GroupStartup<R> {
     long now = host.now();
     RaftCore core =
         RaftCore.restore(
-            new CoreConfig(host.self(), group, config, isWitness()),
+            new CoreConfig(host.self(), group, config, isWitness(), stateMachine.version()),
             log,
             appliedIndex,
             host.runtime().random().nextLong(),

@@ -151,11 +151,15 @@ public sealed interface Message {
    * @param quiescent whether the follower expects no further heartbeats
    * @param lagging whether the follower would delay requests as the leader: it is restoring a snapshot, is far behind in
    *     applying entries, or its disk is stalled
+   * @param version the version of the follower's state machine, or {@link #NO_VERSION}
    */
-  record HeartbeatResponse(long term, long readSequence, boolean quiescent, boolean lagging)
+  record HeartbeatResponse(
+      long term, long readSequence, boolean quiescent, boolean lagging, int version)
       implements Message {
+    public static final int NO_VERSION = -1;
+
     public HeartbeatResponse(long term, long readSequence, boolean quiescent) {
-      this(term, readSequence, quiescent, false);
+      this(term, readSequence, quiescent, false, NO_VERSION);
     }
 
     @Override

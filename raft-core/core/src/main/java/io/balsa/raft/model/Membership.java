@@ -27,6 +27,7 @@ import java.util.TreeSet;
  * @param witnesses members that store no commands, but only the ids of the entries that contain them. A witness votes
  *     and acknowledges entries, but never becomes the leader. A member remains a witness until it is removed
  * @param data the application's data. Data of nodes that aren't members is ignored
+ * @param versions the versions of the members' state machines, as the leader has recorded them; see {@link #version()}
  */
 public record Membership(
     SortedSet<NodeId> voters,
@@ -36,7 +37,8 @@ public record Membership(
     SortedMap<NodeId, String> endpoints,
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
-    Data data) {
+    Data data,
+    SortedMap<NodeId, Integer> versions) {
   public static final int PRIORITY_MAX = 1_000;
 
   /**
@@ -92,6 +94,7 @@ public record Membership(
     endpoints = immutable(retain(endpoints, members));
     priorities = immutable(retain(priorities, members));
     data = new Data(retain(data.members(), members), data.group());
+    versions = immutable(retain(versions, members));
     members.retainAll(witnesses);
     witnesses = immutable(members);
   }
@@ -109,7 +112,8 @@ public record Membership(
         Collections.emptySortedMap(),
         Collections.emptySortedMap(),
         emptySet(),
-        Data.NONE);
+        Data.NONE,
+        Collections.emptySortedMap());
   }
 
   public Membership(
@@ -131,7 +135,8 @@ public record Membership(
         endpoints,
         new TreeMap<>(newPriorities),
         witnesses,
-        data);
+        data,
+        versions);
   }
 
   /** Returns a copy with these witnesses. Use it for the initial membership of a group. */
@@ -144,7 +149,8 @@ public record Membership(
         endpoints,
         priorities,
         new TreeSet<>(newWitnesses),
-        data);
+        data,
+        versions);
   }
 
   /** Returns a copy with these endpoints. Use it for the initial membership of a group. */
@@ -157,13 +163,48 @@ public record Membership(
         new TreeMap<>(newEndpoints),
         priorities,
         witnesses,
-        data);
+        data,
+        versions);
   }
 
   /** Returns a copy with this data. Use it for the initial membership of a group. */
   public Membership withData(Data newData) {
     return new Membership(
-        voters, outgoingVoters, learners, promotable, endpoints, priorities, witnesses, newData);
+        voters,
+        outgoingVoters,
+        learners,
+        promotable,
+        endpoints,
+        priorities,
+        witnesses,
+        newData,
+        versions);
+  }
+
+  /** Returns a copy with these versions. */
+  public Membership withVersions(Map<NodeId, Integer> newVersions) {
+    return new Membership(
+        voters,
+        outgoingVoters,
+        learners,
+        promotable,
+        endpoints,
+        priorities,
+        witnesses,
+        data,
+        new TreeMap<>(newVersions));
+  }
+
+  /**
+   * Returns the group's version: the lowest {@code StateMachine.version()} of all members except witnesses. A member
+   * without a recorded version counts as 0. The version of the committed membership never decreases.
+   */
+  public int version() {
+    return members().stream()
+        .filter(member -> !isWitness(member))
+        .mapToInt(member -> versions.getOrDefault(member, 0))
+        .min()
+        .orElse(0);
   }
 
   /** Returns a membership with other members. Nodes that remain members keep all their properties. */
@@ -180,7 +221,8 @@ public record Membership(
         endpoints,
         priorities,
         witnesses,
-        data);
+        data,
+        versions);
   }
 
   public boolean isJoint() {
@@ -274,6 +316,7 @@ public record Membership(
         + (promotable.isEmpty() ? "" : " promotable=" + promotable)
         + (endpoints.isEmpty() ? "" : " endpoints=" + endpoints)
         + (priorities.isEmpty() ? "" : " priorities=" + priorities)
-        + (witnesses.isEmpty() ? "" : " witnesses=" + witnesses);
+        + (witnesses.isEmpty() ? "" : " witnesses=" + witnesses)
+        + (versions.isEmpty() ? "" : " versions=" + versions);
   }
 }

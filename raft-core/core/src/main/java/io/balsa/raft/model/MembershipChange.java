@@ -185,7 +185,8 @@ public record MembershipChange(
                 endpoints,
                 priorities,
                 witnesses,
-                data)
+                data,
+                Collections.emptySortedMap())
             .encode();
     EntryId base = expected.orElse(EntryId.ZERO);
     ByteBuffer encoded = ByteBuffer.allocate(HEADER_BYTES + target.size());

@@ -36,11 +36,7 @@ final class MembershipCodec {
         out.writeUTF(endpoint.getKey().value());
         out.writeUTF(endpoint.getValue());
       }
-      out.writeInt(membership.priorities().size());
-      for (Map.Entry<NodeId, Integer> priority : membership.priorities().entrySet()) {
-        out.writeUTF(priority.getKey().value());
-        out.writeInt(priority.getValue());
-      }
+      writeNumbers(out, membership.priorities());
       writeNodes(out, membership.witnesses());
       out.writeInt(membership.data().members().size());
       for (Map.Entry<NodeId, Bytes> data : membership.data().members().entrySet()) {
@@ -48,6 +44,9 @@ final class MembershipCodec {
         writeBytes(out, data.getValue());
       }
       writeBytes(out, membership.data().group());
+      if (!membership.versions().isEmpty()) {
+        writeNumbers(out, membership.versions());
+      }
       return Bytes.wrap(bytes.toByteArray());
     } catch (IOException e) {
       throw new AssertionError("writing to memory can't fail", e);
@@ -70,7 +69,8 @@ final class MembershipCodec {
               readMap(in, DataInput::readUTF),
               readMap(in, DataInput::readInt),
               readNodes(in),
-              new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)));
+              new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)),
+              in.available() > Integer.BYTES ? readMap(in, DataInput::readInt) : new TreeMap<>());
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");
@@ -85,6 +85,15 @@ final class MembershipCodec {
     out.writeInt(nodes.size());
     for (NodeId node : nodes) {
       out.writeUTF(node.value());
+    }
+  }
+
+  private static void writeNumbers(DataOutput out, Map<NodeId, Integer> numbers)
+      throws IOException {
+    out.writeInt(numbers.size());
+    for (Map.Entry<NodeId, Integer> number : numbers.entrySet()) {
+      out.writeUTF(number.getKey().value());
+      out.writeInt(number.getValue());
     }
   }
 

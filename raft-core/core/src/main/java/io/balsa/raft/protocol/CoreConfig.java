@@ -8,9 +8,11 @@ import io.balsa.raft.model.RaftConfig;
  * The identity of a replica and the settings of its host.
  *
  * @param witness whether this replica stores no commands and has no state machine
+ * @param version the version of the state machine
  */
-public record CoreConfig(NodeId self, GroupId group, RaftConfig settings, boolean witness) {
+public record CoreConfig(
+    NodeId self, GroupId group, RaftConfig settings, boolean witness, int version) {
   public CoreConfig(NodeId self, GroupId group, RaftConfig settings) {
-    this(self, group, settings, false);
+    this(self, group, settings, false, 0);
   }
 }

@@ -40,6 +40,9 @@ final class CoreState {
   /** Whether this node stores no commands. The membership in its log may not show this yet. */
   final boolean storesNoCommands;
 
+  /** The version of this node's state machine. */
+  final int version;
+
   final GroupId group;
   final RaftConfig config;
   final LogTerms log;
@@ -110,6 +113,7 @@ final class CoreState {
         restored.lastIndex());
     this.self = replica.self();
     this.storesNoCommands = replica.witness();
+    this.version = replica.version();
     this.group = replica.group();
     this.config = replica.settings();
     this.log = new LogTerms(restored.base().last(), restored.termStarts(), restored.lastIndex());

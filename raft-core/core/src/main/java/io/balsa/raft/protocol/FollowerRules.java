@@ -132,7 +132,7 @@ final class FollowerRules {
     state.outbox.send(
         from,
         new HeartbeatResponse(
-            state.term(), request.readSequence(), follower.isQuiescent, isLagging));
+            state.term(), request.readSequence(), follower.isQuiescent, isLagging, state.version));
   }
 
   /** Returns whether the log contains the committed entry. All logs are identical through the commit index. */

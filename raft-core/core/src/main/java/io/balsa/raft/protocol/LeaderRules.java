@@ -200,6 +200,7 @@ final class LeaderRules {
     }
     progress.onContact(state.now);
     progress.onLagReported(response.lagging());
+    progress.onVersionReported(response.version());
     if (progress.mayCheckAppends(state.now, state.config.heartbeatIntervalNanos())) {
       checkAppends(leader, from, progress);
     }

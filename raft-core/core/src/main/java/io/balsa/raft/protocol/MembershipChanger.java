@@ -12,6 +12,7 @@ import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Removal;
+import io.balsa.raft.protocol.membership.MemberVersions;
 import io.balsa.raft.protocol.membership.MembershipRules;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import io.balsa.raft.protocol.replication.Progress;
@@ -114,6 +115,7 @@ final class MembershipChanger {
             progress != null
                 && state.membership().contains(voter)
                 && knowsItsKind(voter, progress)
+                && MemberVersions.isRecentEnough(state.membership(), voter, progress)
                 && (change.requiresCaughtUpVoters()
                     ? isCaughtUp(leader, progress)
                     : hasAcknowledgedAnything(progress));
@@ -195,6 +197,7 @@ final class MembershipChanger {
           progress != null
               && isCaughtUp(leader, progress)
               && knowsItsKind(learner, progress)
+              && MemberVersions.isRecentEnough(state.membership(), learner, progress)
               && isInContact(leader, learner);
       if (isReady) {
         ready.add(learner);
@@ -253,7 +256,13 @@ final class MembershipChanger {
     } else if (isSettled && !state.isVoter()) {
       successor(leader, current.id().index()).ifPresent(this::transferTo);
     } else if (isSettled && leader.transfer.isEmpty()) {
-      promoteReadyLearners(leader);
+      Optional<Membership> upgraded =
+          MemberVersions.updated(state.membership(), state.self(), state.version, leader.progress);
+      if (upgraded.isPresent()) {
+        append(leader, upgraded.get());
+      } else {
+        promoteReadyLearners(leader);
+      }
     }
   }
 

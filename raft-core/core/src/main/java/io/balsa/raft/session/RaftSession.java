@@ -307,6 +307,8 @@ public final class RaftSession<R> {
     if (result instanceof SessionResult.Applied<R> applied) {
       settle(pending, () -> pending.future.complete(applied.result()), effects);
     } else if (result instanceof SessionResult.Refused<R> refused) {
+      pending.mayBeApplied = false; // Unlike one node's refusal, this holds for all attempts.
+
       refuse(pending, refused.reason(), effects);
     } else if (result instanceof SessionResult.TooManyPending) {
       retry(pending, effects);
@@ -362,7 +364,7 @@ public final class RaftSession<R> {
   }
 
   private void refuse(Pending pending, String reason, DeferredActions effects) {
-    SessionException refusal = new SessionException(reason);
+    SessionException refusal = new SessionException(reason, pending.mayBeApplied);
     settle(pending, () -> pending.future.completeExceptionally(refusal), effects);
   }
 

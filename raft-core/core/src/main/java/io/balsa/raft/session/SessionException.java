@@ -38,9 +38,15 @@ public final class SessionException extends RuntimeException {
     }
   }
 
-  /** Reports a refused command, which has no effect. */
-  SessionException(String refusal) {
-    this(Reason.REFUSED.explanation() + ": " + refusal, Reason.REFUSED, false);
+  /** Reports a refused command, of which a node with another version may have accepted an earlier attempt. */
+  SessionException(String refusal, boolean mayBeApplied) {
+    this(
+        Reason.REFUSED.explanation()
+            + ": "
+            + refusal
+            + (mayBeApplied ? "; an earlier attempt may have taken effect" : ""),
+        Reason.REFUSED,
+        mayBeApplied);
   }
 
   public SessionException(Reason reason, boolean mayBeApplied) {

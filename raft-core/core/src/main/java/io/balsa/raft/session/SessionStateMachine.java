@@ -86,13 +86,27 @@ public final class SessionStateMachine<R> implements StateMachine<SessionResult<
   /** Passes a command of a user to the wrapped state machine. */
   @Override
   public void validate(Bytes command) {
-    Optional<SessionCommand> decoded = SessionCommand.decode(command);
-    if (decoded.isPresent() && decoded.get() instanceof SessionCommand.Numbered numbered) {
-      stateMachine.validate(numbered.command());
-    } else if (decoded.isPresent()
-        && decoded.get() instanceof SessionCommand.WithoutSession withoutSession) {
-      stateMachine.validate(withoutSession.command());
+    userCommand(command).ifPresent(stateMachine::validate);
+  }
+
+  @Override
+  public int version() {
+    return stateMachine.version();
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return userCommand(command).map(stateMachine::requiredVersion).orElse(0);
+  }
+
+  private static Optional<Bytes> userCommand(Bytes command) {
+    SessionCommand decoded = SessionCommand.decode(command).orElse(null);
+    if (decoded instanceof SessionCommand.Numbered numbered) {
+      return Optional.of(numbered.command());
     }
+    return decoded instanceof SessionCommand.WithoutSession plain
+        ? Optional.of(plain.command())
+        : Optional.empty();
   }
 
   @Override

@@ -12,7 +12,7 @@ import java.util.List;
 /**
  * The replicated state. It must be deterministic: the same entries must produce the same results on every node.
  *
- * <p>All methods are called on the apply thread, one at a time, except {@link #validate} and
+ * <p>All methods are called on the apply thread, one at a time, except {@link #validate}, the versions and
  * {@link DurableStateMachine#flush}. Each call sees the effects of the previous ones, so the state needs no lock. The host
  * can replace the apply thread between two calls, and can run the state machines of different groups at the same time.
  *
@@ -39,6 +39,24 @@ public interface StateMachine<R> {
    * methods. It must therefore not access the state.
    */
   default void validate(Bytes command) {}
+
+  /**
+   * Returns the version of this code: a constant that isn't negative. Raise it with each release that adds commands. Once
+   * all members have reached a version, a node with a lower one stops, and can't be started. Called on any thread.
+   */
+  default int version() {
+    return 0;
+  }
+
+  /**
+   * Returns the first {@link #version} that can apply the command. Until all members have it, also those that are down,
+   * the proposal completes with {@link io.balsa.raft.Outcome.Refused}, which names the older members.
+   *
+   * <p>Called after {@link #validate}, under the same rules, unless the version is 0.
+   */
+  default int requiredVersion(Bytes command) {
+    return 0;
+  }
 
   /**
    * Applies one committed command. Nothing needs to be durable on return: after a restart, the node restores the latest
@@ -133,7 +151,7 @@ public interface StateMachine<R> {
    * <ul>
    *   <li>The decision depends only on the command and the replicated state, so all replicas refuse the command. Don't
    *       refuse a command because of a local problem such as a full disk, or because only newer versions of the state
-   *       machine support it: the replicas would diverge.
+   *       machine support it: the replicas would diverge. See {@link #requiredVersion}.
    *   <li>The state hasn't changed since {@link #apply} was called.
    * </ul>
    *

@@ -48,6 +48,7 @@ final class RaftSessionTest {
     /** Reported as unknown, and committed only when the test runs {@link #late}. */
     UNKNOWN_LATE,
     NO_ANSWER,
+    REFUSED,
     TOO_LARGE,
     NOT_A_MEMBER,
     STOPPED
@@ -78,6 +79,7 @@ final class RaftSessionTest {
       }
       case UNKNOWN_LOST -> future.complete(new Outcome.Unknown<>());
       case NO_ANSWER -> {}
+      case REFUSED -> future.complete(new Outcome.Refused<>("too new"));
       case STOPPED -> future.completeExceptionally(new NodeStoppedException("by the test"));
     }
     return future;
@@ -106,6 +108,16 @@ final class RaftSessionTest {
     timer.pass(SECOND);
     assertThat(result).isCompletedWithValue("1:x");
     assertThat(replica.journal.lines()).containsExactly("x");
+  }
+
+  @Test
+  void refusalByOneNodeDoesNotDisproveAnEarlierAttempt() {
+    RaftSession<String> session = open();
+    fates.addAll(List.of(Fate.REFUSED, Fate.UNKNOWN_COMMITTED, Fate.REFUSED));
+    assertThat(failure(session.propose(Bytes.utf8("x"))).mayBeApplied()).isFalse();
+    CompletableFuture<String> repeated = session.propose(Bytes.utf8("y"));
+    timer.pass(SECOND);
+    assertThat(failure(repeated).mayBeApplied()).isTrue();
   }
 
   @Test

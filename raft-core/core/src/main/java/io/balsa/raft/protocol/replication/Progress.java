@@ -69,6 +69,9 @@ public final class Progress {
 
   private long lastContactAt;
 
+  /** The version of the follower's state machine; negative until it has reported one. */
+  private int version = -1;
+
   /** @param now the time that counts as the first contact; the follower then has an election timeout to respond */
   public Progress(long nextIndex, InflightWindow window, long now) {
     this.nextIndex = nextIndex;
@@ -151,6 +154,14 @@ public final class Progress {
   /** Records the report in a heartbeat response. A follower that awaits a snapshot has yet to restore it. */
   public void onLagReported(boolean lagging) {
     isLagging = lagging || isRecovering;
+  }
+
+  public int version() {
+    return version;
+  }
+
+  public void onVersionReported(int reported) {
+    version = reported < 0 ? version : reported;
   }
 
   public long lastContactAt() {

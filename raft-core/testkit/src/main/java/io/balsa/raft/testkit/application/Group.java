@@ -4,7 +4,10 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +18,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A further group on some of the hosts, and the operator who restarts, removes and adds its replicas. */
+/** A further group on some of the hosts, and the operator who restarts, removes, deletes and adds its replicas. */
 final class Group {
   /** After this number of election timeouts, a leader must know that a follower doesn't apply its entries. */
   private static final int LAG_ELECTIONS = 4;
@@ -29,6 +32,9 @@ final class Group {
   private final List<Replica<?>> replicas = new ArrayList<>();
   private final TreeMap<Long, NodeId> leaders = new TreeMap<>();
   private final boolean changesMembers;
+
+  /** Whether the first replica is deleted at any time. The others then remain voters, and are a majority. */
+  private final boolean deletes;
 
   /** The last term whose leader had to be replaced. */
   private long disturbedTerm;
@@ -44,6 +50,10 @@ final class Group {
         Membership.ofVoters(hosts)
             .withPriorities(stage.oneIn(2) ? Map.of(stage.pick(hosts), 1) : Map.of());
     this.changesMembers = stage.oneIn(2);
+    this.deletes =
+        !changesMembers
+            && hosts.size() > 2
+            && stage.config.bootstrapQuorum() != RaftConfig.BootstrapQuorum.MAJORITY;
     hosts.forEach(host -> replicas.add(newReplica.apply(this, host)));
   }
 
@@ -57,6 +67,24 @@ final class Group {
     stage.repeat(
         stage.elections(stage.pick(List.of(1, 2, 8))) / 2, () -> withOpenReplica(Replica::work));
     stage.repeat(stage.elections(stage.pick(List.of(4, 16))), () -> withOpenReplica(this::operate));
+    if (deletes && stage.phase() == Stage.Phase.FAULTS) {
+      stage.repeat(stage.elections(4), () -> withOpenReplica(this::moveFirstReplica));
+    }
+  }
+
+  /** Returns whether no replica leaves the group, and so none can miss an upgrade. */
+  boolean keepsMembers() {
+    return !changesMembers && !deletes;
+  }
+
+  private void moveFirstReplica(Replica<?> through) {
+    Replica<?> first = replicas.get(0);
+    NodeStatus status = through.node().status();
+    if (through != first) {
+      change(through, first.id, !status.membership().contains(first.id));
+    } else if (status.commitIndex() > 0 && first instanceof LedgerReplica) {
+      first.delete();
+    }
   }
 
   private void withOpenReplica(Consumer<Replica<?>> action) {
@@ -211,6 +239,14 @@ final class Group {
     for (Replica<?> replica : replicas) {
       if (!led.membership().contains(replica.id)) {
         var unused = leader.node().addMember(replica.id, replica.id.value());
+      } else if (deletes
+          && replica.node().status().participation() == Participation.REFUSED
+          && led.membership().isVoter(replica.id)) {
+        var unused =
+            leader
+                .node()
+                .changeMembership(
+                    MembershipChange.removing(led.membershipId(), led.membership(), replica.id));
       }
       if (!led.membership().isVoter(replica.id)
           || replica.node().status().appliedIndex() < led.lastIndex()) {

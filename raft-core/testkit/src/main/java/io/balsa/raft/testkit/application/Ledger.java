@@ -68,6 +68,16 @@ class Ledger implements StateMachine<Long> {
   }
 
   @Override
+  public int version() {
+    return replica.version;
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return version() > 0 && command.size() % 5 == 0 ? command.size() % 4 : 0;
+  }
+
+  @Override
   public Long apply(EntryId id, Bytes command) {
     throw new AssertionError("the driver calls applyAll");
   }
@@ -76,6 +86,12 @@ class Ledger implements StateMachine<Long> {
   public void applyAll(List<Entry> commands, EntryId through, Results<Long> results) {
     checkOpen();
     for (Entry command : commands) {
+      stage.check(
+          requiredVersion(command.payload()) <= version(),
+          "CommandUnderstood",
+          "%s is too old for %s",
+          replica,
+          command);
       boolean wasCold = isCold;
       isCold = false;
       misbehaveOnApplyThread(wasCold ? 2 : 100);

@@ -13,6 +13,11 @@ import org.jspecify.annotations.Nullable;
 final class LedgerReplica extends Replica<Long> implements ReplicaState {
   final LedgerHistory history;
   private final boolean isDurable;
+  private final boolean upgrades;
+
+  /** The version of the state machine, which grows with each start. */
+  int version;
+
   Ledger.State flushed = Ledger.State.EMPTY;
   private long appliedIndexMax;
   private @Nullable Ledger ledger;
@@ -21,6 +26,7 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
   LedgerReplica(Group group, NodeId id, LedgerHistory history) {
     super(group, id);
     this.history = history;
+    this.upgrades = group.keepsMembers();
     this.isDurable = stage.oneIn(2);
   }
 
@@ -34,6 +40,7 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
 
   @Override
   StateMachine<Long> recover() {
+    version += upgrades ? 1 : 0;
     ledger = isDurable ? new Ledger.Durable(this) : new Ledger(this, Ledger.State.EMPTY);
     // A flush may have included a part of a batch that never ended.
     appliedIndexMax = Math.max(appliedIndexMax, appliedIndex());
@@ -83,6 +90,11 @@ final class LedgerReplica extends Replica<Long> implements ReplicaState {
   void onApplied(Ledger.State state) {
     history.checkState(this, state.applied().index(), state.hash());
     appliedIndexMax = Math.max(appliedIndexMax, state.applied().index());
+  }
+
+  @Override
+  void deleteState() {
+    flushed = Ledger.State.EMPTY;
   }
 
   @Override

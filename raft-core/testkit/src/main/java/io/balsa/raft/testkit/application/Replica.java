@@ -2,8 +2,10 @@ package io.balsa.raft.testkit.application;
 
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.Participation;
 import io.balsa.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,6 +26,12 @@ abstract class Replica<R> {
   /** The commit index that the node must know when it is opened next, without the help of a leader. */
   private long hintedIndex;
 
+  /** Whether a deletion has returned, and the replica hasn't been opened since. */
+  private boolean isDeleted;
+
+  /** The term at the last deletion; 0 if there was none. */
+  private long deletedInTerm;
+
   Replica(Group group, NodeId id) {
     this.stage = group.stage;
     this.group = group;
@@ -43,6 +51,9 @@ abstract class Replica<R> {
 
   /** Called when {@code close} has returned. */
   void onClosed() {}
+
+  /** Deletes the durable state. */
+  void deleteState() {}
 
   /** Returns for how long the state machine has been blocking, or 0. */
   long blockedNanos() {
@@ -75,8 +86,25 @@ abstract class Replica<R> {
       return;
     }
     HostApplication owner = application();
-    RaftNode<R> opened = owner.host.createGroup(group.id, recover(), group.initial);
+    boolean returns = owner.host.deletedGroups().contains(group.id);
+    stage.check(returns || !isDeleted, "DeletedStaysDeleted", "%s has lost its tombstone", this);
+    isDeleted = false;
+    if (returns) {
+      deleteState();
+      hintedIndex = 0;
+      stage.world.reached("GROUP_RETURNED");
+    }
+    RaftNode<R> opened =
+        owner.host.createGroup(group.id, recover(), returns ? Membership.NONE : group.initial);
     owner.process.checkAlive();
+    boolean isBlank = opened.status().participation() == Participation.BLANK;
+    stage.check(
+        opened.status().term() >= deletedInTerm && (isBlank || !returns),
+        "ReturnsBlank",
+        "%s was deleted in term %d, but restarts with %s",
+        this,
+        deletedInTerm,
+        opened.status());
     node = opened;
     note("is opened");
     stage.check(
@@ -108,6 +136,23 @@ abstract class Replica<R> {
 
   /** Closes the node, and opens it again later. */
   final void close() {
+    stop(() -> node().close());
+  }
+
+  /** Deletes the replica, and lets it return later. */
+  final void delete() {
+    HostApplication owner = application();
+    stop(
+        () -> {
+          note("is deleted");
+          owner.host.deleteGroup(group.id);
+          owner.process.checkAlive();
+          isDeleted = true;
+          deletedInTerm = node().status().term();
+        });
+  }
+
+  private void stop(Runnable call) {
     if (!isOpen()) {
       return;
     }
@@ -119,7 +164,7 @@ abstract class Replica<R> {
           note("is closed");
           long commitIndex = node().status().commitIndex();
           boolean isHealthy = stage.phase() == Stage.Phase.HEALTHY_HOSTS;
-          node().close();
+          call.run();
           owner.process.checkAlive();
           owner.statuses().remove(status);
           if (isHealthy && !node().stopped().isCompletedExceptionally()) {

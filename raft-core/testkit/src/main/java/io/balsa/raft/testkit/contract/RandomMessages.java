@@ -64,7 +64,9 @@ public final class RandomMessages {
               random.nextBoolean() ? Optional.of(entryId()) : Optional.empty(),
               false,
               false);
-      case 8 -> new Message.HeartbeatResponse(number(), number(), false, random.nextBoolean());
+      case 8 ->
+          new Message.HeartbeatResponse(
+              number(), number(), false, random.nextBoolean(), random.nextInt(-1, 3));
       case 9 -> new Message.TimeoutNow(number());
       case 10 -> new Message.ProposeRequest(number(), number(), commands());
       case 11 -> new Message.ProposeAccepted(number(), number(), entryId(), count());
@@ -136,7 +138,10 @@ public final class RandomMessages {
       membership = membership.withData(new Membership.Data(data, Bytes.ofLong(random.nextLong())));
     }
     return random.nextBoolean()
-        ? membership.withWitnesses(learners).withPriorities(priorities(voters))
+        ? membership
+            .withWitnesses(learners)
+            .withPriorities(priorities(voters))
+            .withVersions(priorities(voters))
         : membership;
   }
 

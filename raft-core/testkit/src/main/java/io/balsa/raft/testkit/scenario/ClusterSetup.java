@@ -78,7 +78,7 @@ record ClusterSetup(Command command, long electionNanos, long heartbeatNanos) {
             .quiesceAfter(
                 Duration.ofNanos(command.option("quiesce").map(ClusterSetup::nanos).orElse(0L)))
             .buildUnchecked();
-    return new CoreConfig(node, GroupId.DEFAULT, settings, nodes("witnesses").contains(node));
+    return new CoreConfig(node, GroupId.DEFAULT, settings, nodes("witnesses").contains(node), 0);
   }
 
   private LogImage durableLog(NodeId node, Membership membership) {

@@ -435,7 +435,7 @@ final class ScenarioNode implements NodeView {
     if (running) {
       throw new IllegalStateException(id() + " is running");
     }
-    config = new CoreConfig(id(), config.group(), config.settings(), isWitness() != asOtherKind);
+    config = new CoreConfig(id(), config.group(), config.settings(), isWitness() != asOtherKind, 0);
     cluster.invariants().onWiped(this);
     durableLog = new LogImage(asNewcomer ? SnapshotMeta.NONE : initialBase);
     cache = durableLog.copy();

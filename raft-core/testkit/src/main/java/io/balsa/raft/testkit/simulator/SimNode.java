@@ -77,7 +77,8 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     this.random = simulation.world().random("node " + id);
     this.disk = new SimDisk(simulation.world(), id.value());
     this.log = new ExpectedLog(simulation, this);
-    CoreConfig config = new CoreConfig(id, GroupId.DEFAULT, simulation.swarm().raft, isWitness());
+    CoreConfig config =
+        new CoreConfig(id, GroupId.DEFAULT, simulation.swarm().raft, isWitness(), 0);
     this.status = RaftCore.restore(config, RestoredState.empty(1), 0, 0, 0).status();
     disk.setFlushNanos(simulation.swarm().writeNanos);
     if (id.value().equals("n" + simulation.swarm().fastClock())) {

@@ -123,7 +123,7 @@ final class MessageDecoder {
 
   private static Message heartbeatResponse(WireHeartbeatResponse w) throws WireFormatException {
     return new Message.HeartbeatResponse(
-        term(w.getTerm()), w.getReadSequence(), w.getRests(), w.getLagging());
+        term(w.getTerm()), w.getReadSequence(), w.getRests(), w.getLagging(), w.getVersion());
   }
 
   private static Message timeoutNow(WireTimeoutNow w) throws WireFormatException {

@@ -109,7 +109,8 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
             .setTerm(m.term())
             .setReadSequence(m.readSequence())
             .setRests(m.quiescent())
-            .setLagging(m.lagging()));
+            .setLagging(m.lagging())
+            .setVersion(m.version()));
   }
 
   @Override

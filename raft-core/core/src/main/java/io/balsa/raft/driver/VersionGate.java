@@ -1,0 +1,139 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.StateMachine;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SortedSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a command out of the log until the committed membership has the version that it requires. Thread-safe.
+ *
+ * <p>A read barrier precedes each refusal, because this node may lag. The members of a new group get two election timeouts
+ * to report their versions.
+ */
+public final class VersionGate<R> {
+  private static final int HELD_OVERHEAD_BYTES = 512;
+
+  private final GroupDriver<R> group;
+  private final HostContext host;
+  private final Queue<Held<R>> paused = new ConcurrentLinkedQueue<>();
+  private final AtomicLong heldBytes = new AtomicLong();
+
+  /** A version that the group is known to have. */
+  private volatile int reached;
+
+  private record Held<R>(Bytes command, int version, ProposalListener<R> listener, long deadline) {
+    long bytes() {
+      return (long) command.size() + HELD_OVERHEAD_BYTES;
+    }
+  }
+
+  VersionGate(GroupDriver<R> group, HostContext host) {
+    this.group = group;
+    this.host = host;
+    var unused = group.stopped().whenComplete((done, failure) -> resumeAll());
+  }
+
+  /** Returns the failure of a state machine that is older than its group, and could misread the log or a snapshot. */
+  static Optional<InvalidConfigException> tooOld(
+      GroupId group, StateMachine<?> stateMachine, Membership membership) {
+    if (stateMachine instanceof WitnessState || stateMachine.version() >= membership.version()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new InvalidConfigException(
+            "%s has reached version %d, but this node's state machine has version %d. Upgrade this node"
+                .formatted(group, membership.version(), stateMachine.version())));
+  }
+
+  /** Proposes a command that requires this version, or refuses it. */
+  public void propose(Bytes command, int version, ProposalListener<R> listener) {
+    if (hasReached(version)) {
+      group.propose(command, listener);
+    } else if (heldBytes.get() >= host.config().inboxBytesMax()) {
+      listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
+    } else {
+      long deadline = host.now() + 2 * host.config().electionTimeoutNanos();
+      Held<R> held = new Held<>(command, version, listener, deadline);
+      heldBytes.addAndGet(held.bytes());
+      check(held);
+    }
+  }
+
+  private boolean hasReached(int version) {
+    if (version > reached) {
+      reached = committed().version();
+    }
+    return version <= reached;
+  }
+
+  private Membership committed() {
+    return group.status().committedMembership().membership();
+  }
+
+  private void check(Held<R> held) {
+    var unused =
+        group.readCommitted(index -> index).whenComplete((index, failure) -> decide(held, failure));
+  }
+
+  private void decide(Held<R> held, @Nullable Throwable failure) {
+    Membership membership = committed();
+    Map<NodeId, Integer> versions = membership.versions();
+    SortedSet<NodeId> older = membership.members();
+    older.removeIf(
+        id -> membership.isWitness(id) || versions.getOrDefault(id, 0) >= held.version());
+    boolean isUnknown = !older.isEmpty() && Collections.disjoint(older, versions.keySet());
+    if (failure == null && isUnknown && host.now() - held.deadline() < 0) {
+      pause(held);
+      return;
+    }
+    heldBytes.addAndGet(-held.bytes());
+    if (failure instanceof NodeStoppedException stopped) {
+      held.listener().onStopped(stopped);
+    } else if (failure != null) {
+      RejectReason reason =
+          failure instanceof ReadFailedException read ? read.reason() : RejectReason.NO_LEADER;
+      held.listener().onRejected(reason, group.status().leader());
+    } else if (older.isEmpty()) {
+      group.propose(held.command(), held.listener());
+    } else {
+      held.listener()
+          .onRefused(
+              "the command requires version %d of the state machine on all members. Upgrade and start %s, or remove them"
+                  .formatted(held.version(), older));
+    }
+  }
+
+  private void pause(Held<R> held) {
+    paused.add(held);
+    host.timers().schedule(Duration.ofNanos(host.config().heartbeatIntervalNanos()), this::resume);
+    if (group.stopped().isDone()) {
+      resumeAll();
+    }
+  }
+
+  private void resume() {
+    Optional.ofNullable(paused.poll()).ifPresent(this::check);
+  }
+
+  /** Lets the paused commands fail, because the timers end with the host. */
+  private void resumeAll() {
+    while (!paused.isEmpty()) {
+      resume();
+    }
+  }
+}

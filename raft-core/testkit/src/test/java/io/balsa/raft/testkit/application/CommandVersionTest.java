@@ -1,0 +1,124 @@
+package io.balsa.raft.testkit.application;
+
+import static io.balsa.raft.testkit.application.TestHost.GROUP;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(60)
+final class CommandVersionTest {
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+
+  private final ManualRuntime runtime = new ManualRuntime(1);
+  private final MemoryNetwork network = new MemoryNetwork(runtime);
+  private final TestHost a = new TestHost("a", runtime, network);
+  private final TestHost b = new TestHost("b", runtime, network);
+  private final TestHost c = new TestHost("c", runtime, network);
+  private final List<NodeId> all = List.of(a.id, b.id, c.id);
+
+  @Test
+  void newGroupAcceptsItsFirstCommandAndIgnoresWitnesses() {
+    Membership initial = Membership.ofVoters(all).withWitnesses(List.of(c.id));
+    RaftNode<Long> node = a.host.openGroup(GROUP, new TestHost.Counter(2), initial);
+    b.host.openGroup(GROUP, new TestHost.Counter(2), initial);
+    c.host.openWitness(GROUP, initial);
+    node.awaitLeader(PAUSE);
+    assertThat(runtime.join(node.propose(Bytes.ofLong(2)))).isInstanceOf(Outcome.Committed.class);
+  }
+
+  @Test
+  void commandWaitsForAMemberThatIsDownAndThenOutlastsIt() {
+    RaftNode<Long> node = upgradeWithoutC();
+    assertThat(propose(node, 0)).startsWith("Committed");
+    assertThat(propose(node, 1)).startsWith("Refused").contains("version 1", "[c]");
+
+    c.open(1, all);
+    assertThat(propose(node, 1)).startsWith("Committed");
+
+    assertThatThrownBy(() -> c.restart().open(0, all)).hasMessageContaining("Upgrade this node");
+    b.restart().open(1, all);
+    assertThat(propose(a.restart().open(1, all), 1)).startsWith("Committed");
+  }
+
+  @Test
+  void removalOfTheOldMemberEnablesTheCommand() {
+    RaftNode<Long> node = upgradeWithoutC();
+    runtime.join(node.removeMember(c.id));
+    assertThat(propose(node, 1)).startsWith("Committed");
+  }
+
+  @Test
+  void memberCanBeDowngradedUntilAllAreUpgraded() {
+    RaftNode<Long> node = upgradeWithoutC();
+    b.restart().open(0, all);
+    runtime.advance(PAUSE);
+    c.open(1, all);
+    assertThat(propose(node, 1)).startsWith("Refused").contains("[b]");
+  }
+
+  @Test
+  void closeFailsAHeldCommand() {
+    var held = upgradeWithoutC().propose(Bytes.ofLong(1));
+    runtime.runDueTasks();
+    a.host.close();
+    assertThat(held).isCompletedExceptionally();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oldNodeThatIsAddedStopsBeforeItReadsNewData(boolean bySnapshot) {
+    RaftNode<Long> node = a.open(2, List.of(a.id));
+    propose(node, 2);
+    if (bySnapshot) {
+      runtime.join(node.takeSnapshot());
+    }
+    TestHost.Counter counter = new TestHost.Counter(1);
+    RaftNode<Long> old = b.host.openGroup(GROUP, counter, Membership.NONE);
+    runtime.join(node.addMember(b.id, "b"));
+
+    assertThat(propose(node, 2)).startsWith("Committed");
+    assertThat(old.stopped()).isCompletedExceptionally();
+    assertThat(counter.count).isZero();
+    assertThat(propose(b.restart().open(2, List.of()), 2)).endsWith("result=3]");
+  }
+
+  @Test
+  void sessionsPassTheVersionsOn() {
+    var machine =
+        new SessionStateMachine<>(new TestHost.Counter(1), SessionStateMachine.ResultCodec.LONG);
+    var session = runtime.join(RaftSession.open(a.host.openGroup(GROUP, machine, List.of(a.id))));
+    assertThatThrownBy(() -> runtime.join(session.propose(Bytes.ofLong(2))))
+        .hasMessageContaining("requires version 2");
+    assertThat(runtime.join(session.propose(Bytes.ofLong(1)))).isEqualTo(1);
+  }
+
+  private RaftNode<Long> upgradeWithoutC() {
+    List.of(a, b, c).forEach(host -> host.open(0, all));
+    runtime.advance(PAUSE);
+    c.restart();
+    b.restart().open(1, all);
+    RaftNode<Long> node = a.restart().open(1, all);
+    runtime.advance(PAUSE);
+    return node;
+  }
+
+  private String propose(RaftNode<Long> node, int version) {
+    runtime.advance(PAUSE);
+    return runtime.join(node.propose(Bytes.ofLong(version))).toString();
+  }
+}
