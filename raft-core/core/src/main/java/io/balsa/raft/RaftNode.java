@@ -124,6 +124,11 @@ public final class RaftNode<R> implements AutoCloseable {
     };
   }
 
+  /** Like {@link #query(ReadMode, Supplier)}, for {@link StateMachine#query}. */
+  public CompletableFuture<Bytes> query(ReadMode mode, Bytes query) {
+    return query(mode, () -> stateMachine.query(query));
+  }
+
   /** Like a {@link ReadMode#LOCAL} query, which also receives the last entry and the membership of the state. */
   public <T> CompletableFuture<T> queryApplied(Function<SnapshotMeta, T> query) {
     return driver.readApplied(readIndex -> query.apply(driver.appliedMeta()));
@@ -299,6 +304,11 @@ public final class RaftNode<R> implements AutoCloseable {
     return driver.runtime();
   }
 
+  /** Returns the transport of the node's host, to {@linkplain Transport#serveClients serve clients} on it. */
+  public Transport transport() {
+    return driver.transport();
+  }
+
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {
     return statusOf(driver.status());
@@ -309,7 +319,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * doesn't know it. A {@link Membership} contains only the addresses that were set by a membership change.
    */
   public Optional<String> endpoint(NodeId member) {
-    return driver.endpoint(member);
+    return transport().endpoint(member);
   }
 
   /**

@@ -18,6 +18,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
@@ -247,9 +248,8 @@ public final class GroupDriver<R> {
     return host().memory().cachedBytes().get();
   }
 
-  /** Like {@link io.balsa.raft.spi.Transport#endpoint}. */
-  public Optional<String> endpoint(NodeId member) {
-    return host().peerSender().endpoint(member);
+  public Transport transport() {
+    return host().peerSender().transport();
   }
 
   public GroupMetrics metrics() {

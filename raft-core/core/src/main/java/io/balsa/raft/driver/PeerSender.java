@@ -6,7 +6,6 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.List;
-import java.util.Optional;
 
 /** Sends messages to peers until the host stops. All messages pass through this class. Thread-safe. */
 final class PeerSender {
@@ -36,8 +35,8 @@ final class PeerSender {
     transport.checkEndpoint(endpoint);
   }
 
-  Optional<String> endpoint(NodeId peer) {
-    return transport.endpoint(peer);
+  Transport transport() {
+    return transport;
   }
 
   void retainPeer(NodeId peer) {

@@ -1,15 +1,19 @@
 package io.balsa.raft.memory;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -40,6 +44,42 @@ public final class MemoryNetwork {
   /** Returns a new transport for a host. Only one transport per host can be open at a time. */
   public Transport transport(NodeId self) {
     return new MemoryTransport(this, self, runtime);
+  }
+
+  /** Returns a dialer for clients. A host's endpoint is its node id. Broken links don't affect clients. */
+  public Transport.Dialer dialer() {
+    RaftRuntime.Lane lane = runtime.lane("balsa-memory-dialer");
+    return (endpoint, request, timeout) -> {
+      var handler =
+          started.values().stream()
+              .filter(host -> host.self().value().equals(endpoint))
+              .findAny()
+              .flatMap(MemoryTransport::clients);
+      if (handler.isEmpty()) {
+        return CompletableFuture.failedFuture(new ConnectException("no such host serves clients"));
+      }
+      CompletableFuture<Bytes> response = new CompletableFuture<>();
+      var timer =
+          lane.schedule(
+              timeout,
+              () -> response.completeExceptionally(new IOException("no response in time")));
+      var unused =
+          CompletableFuture.completedFuture(request)
+              .thenComposeAsync(sent -> handler.get().handle(Optional.empty(), sent), lane)
+              .handleAsync(
+                  (body, failure) -> {
+                    timer.cancel();
+                    return failure == null
+                        ? response.complete(body)
+                        : response.completeExceptionally(new IOException(failure));
+                  },
+                  lane);
+      return response;
+    };
+  }
+
+  List<String> endpoints() {
+    return started.keySet().stream().map(NodeId::value).toList();
   }
 
   /** Drops all messages between two hosts, including those in flight, until {@link #heal}. */

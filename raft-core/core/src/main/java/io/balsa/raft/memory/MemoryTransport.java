@@ -33,6 +33,7 @@ final class MemoryTransport implements Transport {
 
   private final AtomicLong waitingBytes = new AtomicLong();
   private volatile @Nullable Inbound inbound;
+  private volatile @Nullable ClientHandler clients;
   private volatile boolean closed;
 
   MemoryTransport(MemoryNetwork network, NodeId self, RaftRuntime runtime) {
@@ -66,6 +67,20 @@ final class MemoryTransport implements Transport {
     List<GroupMessage> sent = List.copyOf(messages);
     long bytes = sent.stream().mapToLong(each -> each.message().sizeBytes()).sum();
     receiver.get().accept(self, bytes, peer -> peer.onMessages(self, sent));
+  }
+
+  @Override
+  public void serveClients(ClientHandler handler) {
+    clients = handler;
+  }
+
+  Optional<ClientHandler> clients() {
+    return Optional.ofNullable(clients);
+  }
+
+  @Override
+  public List<String> peerEndpoints() {
+    return network.endpoints();
   }
 
   void peerLeft(NodeId peer) {

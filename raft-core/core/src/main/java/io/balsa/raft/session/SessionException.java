@@ -19,6 +19,8 @@ public final class SessionException extends RuntimeException {
     TOO_MANY_PENDING(
         "too many commands are waiting; propose further commands when earlier ones have completed"),
     TOO_LARGE("the command is larger than commandBytesMax"),
+    /** The timeout of a client's command has passed. */
+    TIMED_OUT("the command timed out"),
     /** The node was removed from the group. */
     NOT_A_MEMBER(RejectReason.NOT_A_MEMBER.explanation()),
     /** The state machine isn't a {@link SessionStateMachine}, or the command was corrupted in transit. */

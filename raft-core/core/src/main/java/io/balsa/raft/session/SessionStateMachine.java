@@ -126,6 +126,11 @@ public final class SessionStateMachine<R> implements StateMachine<SessionResult<
   }
 
   @Override
+  public Bytes query(Bytes query) {
+    return stateMachine.query(query);
+  }
+
+  @Override
   public Snapshot capture() {
     SessionTable captured = table.copy();
     Snapshot inner = stateMachine.capture();

@@ -98,6 +98,14 @@ public interface StateMachine<R> {
     }
   }
 
+  /**
+   * Answers an encoded query, usually from a client. Must not change the state. An exception fails only this query, and
+   * the client receives its message.
+   */
+  default Bytes query(Bytes query) {
+    throw new UnsupportedOperationException(getClass().getName() + " must override query(Bytes)");
+  }
+
   /** Captures the current state. Must be fast, because no entries are applied until this method returns. */
   Snapshot capture();
 

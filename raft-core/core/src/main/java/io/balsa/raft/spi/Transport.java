@@ -1,9 +1,14 @@
 package io.balsa.raft.spi;
 
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends messages between hosts. Messages may be lost, delayed, duplicated and reordered, because Raft tolerates this.
@@ -54,6 +59,20 @@ public interface Transport extends AutoCloseable {
    */
   default void releasePeer(NodeId peer) {}
 
+  /**
+   * Accepts clients from now on, or replaces their handler. Until then, the transport refuses them.
+   *
+   * @throws InvalidConfigException if the transport can't serve clients, which is the default
+   */
+  default void serveClients(ClientHandler handler) {
+    throw new InvalidConfigException(getClass().getName() + " can't serve clients");
+  }
+
+  /** Returns the endpoints of all known peers, at which clients look for groups. */
+  default List<String> peerEndpoints() {
+    return List.of();
+  }
+
   /** Sends the messages in order, with one flush. Called on any thread. */
   void send(NodeId to, List<GroupMessage> messages);
 
@@ -70,6 +89,38 @@ public interface Transport extends AutoCloseable {
   /** Stops listening and closes all connections. {@link Inbound} isn't called after this method returns. */
   @Override
   void close();
+
+  /** Answers the requests of clients, which aren't members and can't send Raft's messages. */
+  @FunctionalInterface
+  interface ClientHandler {
+    /** The maximum size of a request and of a response. */
+    int BYTES_MAX = 16 << 20;
+
+    /**
+     * Returns the response, which must complete eventually. Called on the transport's threads; never blocks.
+     *
+     * @param client the verified certificate of the client, if it has one
+     */
+    CompletableFuture<Bytes> handle(Optional<X509Certificate> client, Bytes request);
+  }
+
+  /** The client's side of a transport, which connects to hosts on demand. Thread-safe; no method blocks. */
+  interface Dialer extends AutoCloseable {
+    /**
+     * Sends a request to the {@link ClientHandler} of a host, at most once.
+     *
+     * @return completes within the timeout, usually on an I/O thread. Fails with a {@link java.net.ConnectException} if
+     *     the request never reaches the handler, and with another {@link java.io.IOException} if it may
+     */
+    CompletableFuture<Bytes> request(String endpoint, Bytes request, Duration timeout);
+
+    /** Like {@link Transport#checkEndpoint}. */
+    default void checkEndpoint(String endpoint) {}
+
+    /** Closes all connections. */
+    @Override
+    default void close() {}
+  }
 
   /** Receives messages and events on the transport's threads. The methods never block. */
   interface Inbound {

@@ -43,6 +43,7 @@ final class Acceptor {
   private final AtomicInteger handshakes = new AtomicInteger();
   private final AtomicInteger queries = new AtomicInteger();
   private final RefusedConnections refused;
+  private final ClientAdmission clients;
 
   /**
    * @param peers the peers that may connect; the transport adds and removes them at run time
@@ -53,6 +54,7 @@ final class Acceptor {
     this.settings = settings;
     this.peers = peers;
     this.addPeer = addPeer;
+    this.clients = new ClientAdmission(settings.config());
     this.refused = new RefusedConnections(settings.config().self());
   }
 
@@ -81,6 +83,7 @@ final class Acceptor {
       return true;
     }
     if (Endpoint.find(claimedEndpoint).isEmpty()
+        || clients.isServed() // a client could introduce itself under the name in its certificate
         || peers.size() >= INTRODUCED_PEERS_MAX
         || !settings.unknownPeers().admits(node)) {
       return false;
@@ -172,6 +175,10 @@ final class Acceptor {
         ConnectionPipeline.close(channel);
       }
     }
+  }
+
+  ClientAdmission clients() {
+    return clients;
   }
 
   RefusedConnections refused() {

@@ -1,10 +1,12 @@
 package io.balsa.raft.transport.netty;
 
+import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.transport.netty.wire.FrameDecoder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOutboundInvoker;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +28,17 @@ final class ConnectionPipeline {
         channel.pipeline().addLast(frames, handler.apply(frames));
       }
     };
+  }
+
+  /** Prepares either end of a client's connection for requests, which share their flushes. */
+  static void prepareForClient(Channel channel, FrameDecoder frames, boolean isClient) {
+    frames.limitBodiesTo(ClientHandler.BYTES_MAX + Handshake.BODY_BYTES_MAX);
+    channel
+        .pipeline()
+        .addFirst(new LivenessMonitor(DialedConnection.SILENCE_MAX, isClient))
+        .addLast(
+            new FlushConsolidationHandler(
+                FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true));
   }
 
   /** Closes a channel, or the channel of a handler's context. Logs a warning if closing fails. */

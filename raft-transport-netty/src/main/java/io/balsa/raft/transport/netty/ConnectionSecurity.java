@@ -30,6 +30,15 @@ record ConnectionSecurity(
     return peer.usesTls().orElse(mode != TlsMode.ACCEPT);
   }
 
+  /** Returns a refusal if a client has avoided the required TLS, through a listener that also accepts plaintext. */
+  Optional<String> checkClient(Channel channel) {
+    return tls.isPresent()
+            && mode == TlsMode.REQUIRE
+            && channel.pipeline().get(SslHandler.class) == null
+        ? Optional.of("this host requires TLS")
+        : Optional.empty();
+  }
+
   /** Returns a refusal if the other host's certificate doesn't belong to the given node. */
   Optional<HandshakeRefusal> checkIdentity(Channel channel, NodeId node) {
     boolean encrypted = channel.pipeline().get(SslHandler.class) != null;

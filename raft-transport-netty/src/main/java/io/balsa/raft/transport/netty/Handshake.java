@@ -55,15 +55,19 @@ record Handshake(NodeId self, long clusterId) {
 
   /** @param endpoint this host's endpoint, or "" if it is unknown */
   Hello hello(NodeId receiver, ConnectionPurpose purpose, String endpoint) {
-    return Hello.newBuilder()
-        .setMagic(MAGIC)
-        .setProtocolVersion(PROTOCOL_VERSION)
-        .setClusterId(clusterId)
+    return helloTo(clusterId)
         .setSender(self.value())
         .setReceiver(receiver.value())
         .setPurpose(purpose.code())
         .setEndpoint(shortened(endpoint))
         .build();
+  }
+
+  static Hello.Builder helloTo(long clusterId) {
+    return Hello.newBuilder()
+        .setMagic(MAGIC)
+        .setProtocolVersion(PROTOCOL_VERSION)
+        .setClusterId(clusterId);
   }
 
   /** Returns the first addresses of an endpoint, as many as fit into a hello. */
@@ -166,17 +170,9 @@ record Handshake(NodeId self, long clusterId) {
   /** Returns empty if the hello's sender is admitted. {@code removed} tests if a node was removed from the cluster. */
   Optional<HandshakeRefusal> checkHello(
       Hello hello, Predicate<NodeId> known, Predicate<NodeId> removed) throws WireFormatException {
-    if (hello.getProtocolVersion() != PROTOCOL_VERSION) {
-      return refused(
-          HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-          "protocol version " + Integer.toUnsignedString(hello.getProtocolVersion()),
-          Integer.toString(PROTOCOL_VERSION));
-    }
-    if (hello.getClusterId() != clusterId) {
-      return refused(
-          HandshakeRefusal.Reason.WRONG_CLUSTER,
-          "cluster " + Long.toHexString(hello.getClusterId()),
-          Long.toHexString(clusterId));
+    Optional<HandshakeRefusal> foreign = checkCluster(hello);
+    if (foreign.isPresent()) {
+      return foreign;
     }
     NodeId receiver = nodeId(hello.getReceiver());
     if (!receiver.equals(self)) {
@@ -197,6 +193,23 @@ record Handshake(NodeId self, long clusterId) {
                     + " isn't a member, as far as "
                     + self
                     + " knows. If it is new, add it; if it was removed, stop it"));
+  }
+
+  /** Returns empty if the hello has the protocol version and the cluster id of this host. */
+  Optional<HandshakeRefusal> checkCluster(Hello hello) {
+    if (hello.getProtocolVersion() != PROTOCOL_VERSION) {
+      return refused(
+          HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
+          "protocol version " + Integer.toUnsignedString(hello.getProtocolVersion()),
+          Integer.toString(PROTOCOL_VERSION));
+    }
+    if (hello.getClusterId() != clusterId) {
+      return refused(
+          HandshakeRefusal.Reason.WRONG_CLUSTER,
+          "cluster " + Long.toHexString(hello.getClusterId()),
+          Long.toHexString(clusterId));
+    }
+    return Optional.empty();
   }
 
   /** Checks the response to this host's hello. Returns empty if the expected host has accepted the connection. */

@@ -16,7 +16,9 @@ import io.balsa.raft.transport.netty.wire.proto.Hello;
 import io.balsa.raft.transport.netty.wire.proto.HelloAnswer;
 import io.balsa.raft.transport.netty.wire.proto.QuestionAnswer;
 import io.balsa.raft.transport.netty.wire.proto.WireRequest;
+import io.balsa.raft.transport.netty.wire.proto.WireResponse;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -147,11 +149,44 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
       throws WireFormatException {
     if (!(first instanceof Frame frame)) {
       onHttp(context, (HttpDetector.Request) first);
+    } else if (frame.type() == FrameType.CLIENT_HELLO) {
+      onClient(context, frame.parse(FrameType.CLIENT_HELLO, Hello.parser()));
     } else if (frame.type() == FrameType.QUESTION) {
       onQuestion(context, Handshake.readQuestion(frame));
     } else {
       onHello(context, Handshake.readHello(frame));
     }
+  }
+
+  /** Leaves all further frames to an {@link InboundClient}, which has no access to Raft's messages. */
+  private void onClient(ChannelHandlerContext context, Hello hello) {
+    enter(State.DONE);
+    Channel channel = context.channel();
+    Optional<String> refusal =
+        settings
+            .handshake()
+            .checkCluster(hello)
+            .map(HandshakeRefusal::text)
+            .or(() -> settings.security().checkClient(channel))
+            .or(() -> acceptor.clients().admit(channel));
+    WireResponse.Builder answer = WireResponse.newBuilder();
+    if (refusal.isPresent()) {
+      acceptor
+          .refused()
+          .add("a client at " + acceptor.describe(channel), refusal.get(), RepeatedProblem.RESTART);
+      answer.setFailure(refusal.get());
+    } else {
+      ConnectionPipeline.prepareForClient(channel, frames, false);
+      InboundClient client = new InboundClient(channel, acceptor.clients());
+      frames.admitBodies(client::admit);
+      context.pipeline().addBefore(context.name(), null, client);
+    }
+    context
+        .writeAndFlush(FrameLayout.frame(context.alloc(), FrameType.RESPONSE, answer.build()))
+        .addListener(
+            refusal.isPresent()
+                ? ChannelFutureListener.CLOSE
+                : ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
   private void onHello(ChannelHandlerContext context, Hello hello) throws WireFormatException {

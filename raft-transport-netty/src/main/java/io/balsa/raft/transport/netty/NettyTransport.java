@@ -349,6 +349,21 @@ public final class NettyTransport implements Transport {
     return Optional.ofNullable(peers.get(id)).flatMap(Peer::connectionAge);
   }
 
+  /** Accepts the connections of {@link NettyDialer}s. With TLS, this needs {@link NettyTransportBuilder#peerIdentity}. */
+  @Override
+  public void serveClients(ClientHandler handler) {
+    if (settings.security().tls().isPresent() && settings.security().identity().isEmpty()) {
+      throw new InvalidConfigException(
+          "a client could use its certificate to act as a member: set peerIdentity, for example to PeerIdentity.commonName()");
+    }
+    acceptor.clients().serve(handler);
+  }
+
+  @Override
+  public List<String> peerEndpoints() {
+    return peers.values().stream().map(Peer::endpoint).toList();
+  }
+
   /** Sets the handler for the peers' {@linkplain #request requests}. Without a handler, their requests fail. */
   public void setRequestHandler(RequestHandler handler) {
     settings.deliveries().setRequestHandler(handler);

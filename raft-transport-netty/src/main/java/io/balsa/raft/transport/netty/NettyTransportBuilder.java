@@ -24,6 +24,8 @@ public final class NettyTransportBuilder {
   private Duration connectTimeout = Duration.ofSeconds(2);
   private Duration handshakeTimeout = Duration.ofSeconds(3);
   private Duration livenessTimeout = Duration.ofSeconds(5);
+  private int clientsMax = 1024;
+  private long clientBytesMax = 64L << 20;
   private int ioThreads = 1;
   private boolean reusePort;
   private SocketTypes sockets = SocketTypes.best();
@@ -129,6 +131,18 @@ public final class NettyTransportBuilder {
     return this;
   }
 
+  /** Limits the connections of {@linkplain NettyTransport#serveClients clients}. Default 1,024. */
+  public NettyTransportBuilder clientsMax(int connections) {
+    clientsMax = connections;
+    return this;
+  }
+
+  /** Limits the memory for all clients' requests and responses. Each client can always use 16 KiB. Default 64 MiB. */
+  public NettyTransportBuilder clientBytesMax(long bytes) {
+    clientBytesMax = bytes;
+    return this;
+  }
+
   /** Sets the number of I/O threads. Default 1. */
   public NettyTransportBuilder ioThreads(int threads) {
     ioThreads = threads;
@@ -211,6 +225,8 @@ public final class NettyTransportBuilder {
             connectTimeout,
             handshakeTimeout,
             livenessTimeout,
+            clientsMax,
+            clientBytesMax,
             ioThreads,
             reusePort,
             http);

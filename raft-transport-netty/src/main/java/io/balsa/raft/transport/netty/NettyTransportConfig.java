@@ -15,6 +15,8 @@ record NettyTransportConfig(
     Duration connectTimeout,
     Duration handshakeTimeout,
     Duration livenessTimeout,
+    int clientsMax,
+    long clientBytesMax,
     int ioThreads,
     boolean reusePort,
     HttpResponder http) {
@@ -29,6 +31,8 @@ record NettyTransportConfig(
     inRange(frameBytesMax, FRAME_BYTES_LEAST, FRAME_BYTES_MOST, "frameBytesMax");
     inRange(ioThreads, 1, IO_THREADS_MOST, "ioThreads");
     require(outboundBytesMax > 0, "outboundBytesMax must be positive, not " + outboundBytesMax);
+    require(clientsMax > 0, "clientsMax must be positive, not " + clientsMax);
+    require(clientBytesMax > 0, "clientBytesMax must be positive, not " + clientBytesMax);
     positive(connectTimeout, "connectTimeout");
     positive(handshakeTimeout, "handshakeTimeout");
     positive(livenessTimeout, "livenessTimeout");

@@ -22,7 +22,8 @@ public interface UnknownPeerHandler {
   /**
    * Returns whether to accept a node of the same cluster id that neither this host nor its peers know. This host reaches
    * it at the endpoint from the node's own membership. A host that has missed a change of the membership can then
-   * follow a leader that was added meanwhile, even if it reaches none of the members that it knows.
+   * follow a leader that was added meanwhile, even if it reaches none of the members that it knows. Not called while the
+   * transport serves clients.
    */
   default boolean admits(NodeId node) {
     return false;

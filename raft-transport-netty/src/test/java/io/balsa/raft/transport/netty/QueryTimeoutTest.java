@@ -43,6 +43,8 @@ final class QueryTimeoutTest {
               HANDSHAKE_TIMEOUT,
               HANDSHAKE_TIMEOUT,
               1,
+              1,
+              1,
               false,
               HttpResponder.NONE),
           SocketTypes.NIO,

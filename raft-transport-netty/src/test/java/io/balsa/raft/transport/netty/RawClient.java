@@ -61,6 +61,16 @@ final class RawClient implements AutoCloseable {
     return HelloAnswer.parseFrom(body);
   }
 
+  /** Reads until the other side closes the connection, and returns the size of all bodies. Pings have none. */
+  int bodyBytesUntilClosed() throws IOException {
+    ByteBuffer in = ByteBuffer.wrap(socket.getInputStream().readAllBytes());
+    int bytes = 0;
+    for (int at = 0; at < in.limit(); at += FrameLayout.HEADER_BYTES + in.getInt(at)) {
+      bytes += in.getInt(at);
+    }
+    return bytes;
+  }
+
   /** Whether the other side closes the connection without sending anything else. */
   boolean isClosedByOther() throws IOException {
     try {

@@ -7,7 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,12 +19,14 @@ import org.jspecify.annotations.Nullable;
  */
 public class SimTransport implements Transport {
   private final SimNetwork network;
-  private final SimProcess process;
+  final SimProcess process;
   private final NodeId self;
   private final boolean hasIoThread;
   private final boolean reportsFailures;
   private final Map<NodeId, String> endpoints = new HashMap<>();
+  private final Set<NodeId> peers = new TreeSet<>();
   private @Nullable Inbound inbound;
+  @Nullable ClientHandler clients;
 
   public SimTransport(SimNetwork network, SimProcess process, NodeId self) {
     this.network = network;
@@ -70,6 +75,21 @@ public class SimTransport implements Transport {
   @Override
   public Optional<String> endpoint(NodeId peer) {
     return Optional.ofNullable(endpoints.get(peer));
+  }
+
+  @Override
+  public void retainPeer(NodeId peer) {
+    peers.add(peer);
+  }
+
+  @Override
+  public List<String> peerEndpoints() {
+    return peers.stream().flatMap(peer -> Stream.ofNullable(hostOf(peer))).toList();
+  }
+
+  @Override
+  public void serveClients(ClientHandler handler) {
+    clients = handler;
   }
 
   /** Returns whether the transport has started, and has neither been closed nor crashed. */

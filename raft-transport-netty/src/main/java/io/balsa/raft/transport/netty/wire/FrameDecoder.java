@@ -7,6 +7,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,8 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
   private byte @Nullable [] body;
   private int bodyBytes;
   private boolean stopped;
+  private IntPredicate admission = bytes -> true;
+  private int bytesToSkip;
 
   public FrameDecoder(int bodyBytesMax) {
     this.bodyBytesMax = bodyBytesMax;
@@ -36,6 +39,11 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
   /** Sets the size limit for the bodies of all subsequent frames. */
   public void limitBodiesTo(int bytesMax) {
     bodyBytesMax = bytesMax;
+  }
+
+  /** Skips each subsequent frame whose body's size the predicate refuses, without allocating memory for it. */
+  public void admitBodies(IntPredicate hasRoom) {
+    admission = hasRoom;
   }
 
   @Override
@@ -55,6 +63,12 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   private void take(ChannelHandlerContext context, ByteBuf in) throws WireFormatException {
+    if (bytesToSkip > 0) {
+      int step = Math.min(in.readableBytes(), bytesToSkip);
+      in.skipBytes(step);
+      bytesToSkip -= step;
+      return;
+    }
     if (body == null) {
       int step = Math.min(in.readableBytes(), header.length - headerBytes);
       in.readBytes(header, headerBytes, step);
@@ -62,7 +76,13 @@ public final class FrameDecoder extends ChannelInboundHandlerAdapter {
       if (headerBytes < header.length) {
         return;
       }
-      body = new byte[checkedLength()];
+      int length = checkedLength();
+      if (!admission.test(length)) {
+        bytesToSkip = length;
+        headerBytes = 0;
+        return;
+      }
+      body = new byte[length];
     }
     int step = Math.min(in.readableBytes(), body.length - bodyBytes);
     in.readBytes(body, bodyBytes, step);

@@ -17,7 +17,9 @@ public enum FrameType {
   /** {@code WireRequest}: a request of the application. */
   REQUEST(7),
   /** {@code WireResponse}: the response, on the connection of its request. */
-  RESPONSE(8);
+  RESPONSE(8),
+  /** {@code Hello} without node ids: the first frame of a client. The host answers it as the request with the id 0. */
+  CLIENT_HELLO(9);
 
   private final int code;
 
@@ -39,6 +41,7 @@ public enum FrameType {
       case 6 -> PING;
       case 7 -> REQUEST;
       case 8 -> RESPONSE;
+      case 9 -> CLIENT_HELLO;
       default -> throw new WireFormatException("unknown frame type code " + code);
     };
   }

@@ -1,0 +1,205 @@
+package io.balsa.raft.client;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.session.SessionException;
+import io.balsa.raft.session.SessionLimits;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group as a {@link RaftClient} sees it. Thread-safe; no method blocks. Futures complete on the client's threads, so their
+ * continuations must not block.
+ *
+ * @param <R> the result of a command
+ */
+public final class RemoteGroup<R> {
+  private final RaftClient client;
+  private final Route route;
+  private final ResultCodec<R> codec;
+  private volatile SessionLimits limits = ClientService.LIMITS;
+
+  /** The session of {@link #propose}, or null if the next command must open one. Guarded by this object. */
+  private @Nullable CompletableFuture<RaftSession<R>> session;
+
+  RemoteGroup(RaftClient client, Route route, ResultCodec<R> codec) {
+    this.client = client;
+    this.route = route;
+    this.codec = codec;
+  }
+
+  /** Like {@link #propose(Bytes, Duration)}, with the client's timeout. */
+  public CompletableFuture<R> propose(Bytes command) {
+    return propose(command, client.timeout());
+  }
+
+  /**
+   * Proposes a command, and retries until its outcome is known. If the future completes with a result, the command has taken
+   * effect exactly once. Otherwise, a {@link SessionException} tells why, and whether the command may have taken effect.
+   * Concurrent commands take effect in any order.
+   */
+  public CompletableFuture<R> propose(Bytes command, Duration timeout) {
+    return client.calls.start(
+        command, timeout, this::commandFailure, call -> attemptCommand(command, call));
+  }
+
+  private Throwable commandFailure(SessionException.Reason reason, boolean mayBeApplied) {
+    return route.explain(new SessionException(reason, mayBeApplied));
+  }
+
+  private void attemptCommand(Bytes command, Calls.Call<R> call) {
+    CompletableFuture<RaftSession<R>> current = session();
+    if (!current.isDone()) {
+      call.retry();
+    } else if (call.beginSending()) {
+      var unused =
+          current
+              .thenCompose(open -> cancelWith(call.result, open.propose(command)))
+              .whenComplete(
+                  (result, failure) -> {
+                    if (failure == null) {
+                      call.result.complete(result);
+                    } else if (Hosts.unwrap(failure) instanceof SessionException ended
+                        && ended.reason() == SessionException.Reason.EXPIRED
+                        && !ended.mayBeApplied()) {
+                      call.retry();
+                    } else {
+                      call.result.completeExceptionally(Hosts.unwrap(failure));
+                    }
+                  });
+    }
+  }
+
+  /** Stops the retries of {@code work} when its caller no longer waits. */
+  private static <T> CompletableFuture<T> cancelWith(
+      CompletableFuture<?> call, CompletableFuture<T> work) {
+    var unused = call.whenComplete((result, failure) -> work.cancel(false));
+    return work;
+  }
+
+  private synchronized CompletableFuture<RaftSession<R>> session() {
+    if (session != null) {
+      return session;
+    }
+    CompletableFuture<RaftSession<R>> opening = openSession(client.timeout());
+    session = opening;
+    var unused =
+        opening.thenCompose(RaftSession::ended).whenComplete((done, end) -> forgetSession());
+    return opening;
+  }
+
+  private synchronized void forgetSession() {
+    session = null;
+  }
+
+  /**
+   * Opens a separate session, for state that ends with it, such as locks. Retries until the future is cancelled. Closing the
+   * client also closes the session.
+   */
+  public CompletableFuture<RaftSession<R>> openSession() {
+    return openSession(ChronoUnit.DECADES.getDuration());
+  }
+
+  private CompletableFuture<RaftSession<R>> openSession(Duration timeout) {
+    return client.calls.start(
+        Bytes.EMPTY,
+        timeout,
+        this::commandFailure,
+        call -> {
+          var unused =
+              route
+                  .send(Request.SESSION_LIMITS, Bytes.EMPTY)
+                  .thenAccept(outcome -> onLimits(outcome, call));
+        });
+  }
+
+  private void onLimits(Outcome<Bytes> outcome, Calls.Call<RaftSession<R>> call) {
+    if (!(outcome instanceof Outcome.Committed<Bytes> answer)) {
+      call.retry();
+      return;
+    }
+    limits = SessionCodec.decodeLimits(answer.result());
+    var unused =
+        cancelWith(call.result, RaftSession.open(this::proposeOnce, limits, client.timer))
+            .whenComplete(
+                (opened, failure) -> {
+                  if (failure != null) {
+                    call.result.completeExceptionally(failure);
+                    return;
+                  }
+                  client.own(opened);
+                  if (!call.result.complete(opened)) {
+                    opened.abandon();
+                  }
+                });
+  }
+
+  /** Returns the limits that the hosts have set for the latest session. */
+  public SessionLimits sessionLimits() {
+    return limits;
+  }
+
+  /** Like {@link io.balsa.raft.RaftNode#propose}: one attempt, for a command that {@code SessionStateMachine} has encoded. */
+  public CompletableFuture<Outcome<SessionResult<R>>> proposeOnce(Bytes encoded) {
+    return route
+        .send(Request.PROPOSE, encoded)
+        .thenApply(outcome -> Response.map(outcome, result -> SessionCodec.decode(result, codec)));
+  }
+
+  /** Like {@link #query(ReadMode, Bytes, Duration)}, with the client's timeout. */
+  public CompletableFuture<Bytes> query(ReadMode mode, Bytes query) {
+    return query(mode, query, client.timeout());
+  }
+
+  /**
+   * Sends a query to {@link io.balsa.raft.spi.StateMachine#query}, with retries. A {@link ReadMode#LOCAL} query never sees an
+   * older state than an earlier command or query of this client.
+   *
+   * <p>The future fails with a {@link ReadFailedException} after the timeout or beyond a limit, and with an
+   * {@link IllegalStateException} if the state machine throws an exception or the client is closed.
+   */
+  public CompletableFuture<Bytes> query(ReadMode mode, Bytes query, Duration timeout) {
+    if (query.size() > Request.BODY_BYTES_MAX) {
+      return CompletableFuture.failedFuture(new ReadFailedException(RejectReason.TOO_LARGE));
+    }
+    byte kind =
+        switch (mode) {
+          case LINEARIZABLE -> Request.LINEARIZABLE;
+          case LEASE -> Request.LEASE;
+          case LOCAL -> Request.LOCAL;
+        };
+    return client.calls.start(
+        query,
+        timeout,
+        (reason, sent) -> queryFailure(reason),
+        call -> {
+          var unused = route.send(kind, query).thenAccept(outcome -> onAnswer(outcome, call));
+        });
+  }
+
+  private static void onAnswer(Outcome<Bytes> outcome, Calls.Call<Bytes> call) {
+    if (outcome instanceof Outcome.Committed<Bytes> answer) {
+      call.result.complete(answer.result());
+    } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
+      call.result.completeExceptionally(new IllegalStateException(refused.reason()));
+    } else {
+      call.retry();
+    }
+  }
+
+  private Throwable queryFailure(SessionException.Reason reason) {
+    return switch (reason) {
+      case CLOSED -> new IllegalStateException("the client is closed");
+      case TOO_MANY_PENDING -> new ReadFailedException(RejectReason.OVERLOADED);
+      default -> route.explain(new ReadFailedException(RejectReason.TIMED_OUT));
+    };
+  }
+}

@@ -1,0 +1,155 @@
+package io.balsa.raft.client;
+
+import io.balsa.raft.Outcome;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the requests for a group to its best known replica. While this isn't the leader, asks all hosts in parallel, so a
+ * silent host delays nothing. Meanwhile, a follower forwards the requests. Thread-safe.
+ */
+final class Route {
+  /** Longer than a node's default timeouts, whose outcomes are more precise. */
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
+
+  /** The rounds of a search after the last request, which outlast the backoff of a session. */
+  private static final int ROUNDS = 12;
+
+  private final GroupId group;
+  private final Hosts hosts;
+  private final RaftRuntime.Lane lane;
+
+  // The following fields are guarded by the monitor of this object.
+  private final Set<String> asking = new HashSet<>();
+  private final Map<String, String> problems = new TreeMap<>();
+  private String target = "";
+  private byte rank = Response.ABSENT;
+  private long membershipIndex;
+  private long seenIndex;
+  private int roundsLeft;
+
+  Route(GroupId group, Hosts hosts, RaftRuntime.Lane lane) {
+    this.group = group;
+    this.hosts = hosts;
+    this.lane = lane;
+  }
+
+  /** Makes one attempt. The future never fails. */
+  CompletableFuture<Outcome<Bytes>> send(byte kind, Bytes body) {
+    if (body.size() > Request.BODY_BYTES_MAX) {
+      return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
+    }
+    String host;
+    Request request;
+    synchronized (this) {
+      searchUnlessLeader();
+      if (rank == Response.ABSENT) {
+        return CompletableFuture.completedFuture(Response.rejected(RejectReason.NO_LEADER));
+      }
+      host = target;
+      request = new Request(kind, group, seenIndex, body);
+    }
+    return hosts
+        .send(host, request, ATTEMPT_TIMEOUT)
+        .handle(
+            (response, failure) ->
+                failure == null
+                    ? onResponse(host, response)
+                    : onFailure(host, Hosts.unwrap(failure)));
+  }
+
+  private synchronized Outcome<Bytes> onResponse(String host, Response response) {
+    rate(host, response.rank());
+    if (response.membershipIndex() != membershipIndex) {
+      membershipIndex = response.membershipIndex();
+      lane.execute(() -> ask(host));
+    }
+    if (response.outcome() instanceof Outcome.Committed<Bytes> committed) {
+      seenIndex = Math.max(seenIndex, committed.id().index());
+      problems.remove(host);
+    } else if (response.outcome() instanceof Outcome.Rejected<Bytes> rejected) {
+      problems.put(host, rejected.reason().explanation());
+      if (rejected.reason() == RejectReason.NOT_A_MEMBER) { // final only for a member's session
+        return Response.rejected(RejectReason.NO_LEADER);
+      }
+    }
+    return response.outcome();
+  }
+
+  private synchronized Outcome<Bytes> onFailure(String host, Throwable failure) {
+    rate(host, Response.ABSENT);
+    problems.put(host, String.valueOf(failure.getMessage()));
+    searchUnlessLeader();
+    boolean isUnsent = failure instanceof ConnectException;
+    return isUnsent ? Response.rejected(RejectReason.NO_LEADER) : new Outcome.Unknown<>();
+  }
+
+  private void rate(String host, byte hostRank) {
+    if (hostRank > rank || host.equals(target)) {
+      target = host;
+      rank = hostRank;
+    }
+  }
+
+  private void searchUnlessLeader() {
+    if (rank != Response.LEADER) {
+      if (roundsLeft == 0) {
+        lane.execute(() -> search(0));
+      }
+      roundsLeft = ROUNDS;
+    }
+  }
+
+  private void search(int round) {
+    Set<String> known = hosts.known();
+    synchronized (this) {
+      roundsLeft = rank == Response.LEADER ? 0 : roundsLeft - 1;
+      if (roundsLeft == 0) {
+        return;
+      }
+      problems.keySet().retainAll(known);
+    }
+    known.forEach(this::ask);
+    lane.schedule(Calls.backoff(round), () -> search(round + 1));
+  }
+
+  private void ask(String host) {
+    synchronized (this) {
+      if (!asking.add(host)) {
+        return;
+      }
+    }
+    var unused =
+        hosts
+            .locate(host, group)
+            .whenComplete((response, failure) -> onLocated(host, response, failure));
+  }
+
+  private synchronized void onLocated(String host, Response response, @Nullable Throwable failure) {
+    asking.remove(host);
+    rate(host, failure == null ? response.rank() : Response.ABSENT);
+    if (failure != null) {
+      problems.put(host, String.valueOf(Hosts.unwrap(failure).getMessage()));
+    } else if (response.rank() < Response.FOLLOWER) {
+      problems.put(host, response.rank() == Response.ABSENT ? "has no replica" : "knows no leader");
+    }
+  }
+
+  /** Adds the last problem with each host to an exception, as its cause. */
+  synchronized Throwable explain(Throwable failure) {
+    return problems.isEmpty()
+        ? failure
+        : failure.initCause(new IOException("the last problems with " + group + ": " + problems));
+  }
+}

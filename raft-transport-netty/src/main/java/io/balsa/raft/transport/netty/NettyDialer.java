@@ -1,0 +1,136 @@
+package io.balsa.raft.transport.netty;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.Transport.ClientHandler;
+import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/** Connects a client to hosts with a {@link NettyTransport}. Uses one I/O thread, and one connection per host. Thread-safe. */
+public final class NettyDialer implements Dialer {
+  private static final long RECONNECT_MILLIS = 100;
+
+  private final Optional<TlsContexts> tls;
+  private final long clusterId;
+  private final SocketTypes sockets = SocketTypes.best();
+  private final EventLoop loop =
+      sockets.eventLoops(1, new DefaultThreadFactory("balsa-dialer", true)).next();
+  private final AddressLookup lookup = new AddressLookup("balsa-lookup", InetAddress::getByName);
+
+  // The following fields belong to the event loop.
+  private final Map<String, DialedConnection> connections = new HashMap<>();
+  private boolean isClosed;
+
+  /** Creates a dialer for hosts that have a {@link NettyTransportBuilder#clusterId}. Other hosts refuse it. */
+  public NettyDialer(long clusterId, Optional<TlsContexts> tls) {
+    this.tls = tls;
+    this.clusterId = clusterId;
+  }
+
+  /** Returns a dialer for hosts without TLS. */
+  public static NettyDialer plaintext() {
+    return new NettyDialer(0, Optional.empty());
+  }
+
+  /** Returns a dialer that encrypts all connections, and presents its certificate to the hosts. */
+  public static NettyDialer tls(TlsContexts contexts) {
+    return new NettyDialer(0, Optional.of(contexts));
+  }
+
+  @Override
+  public void checkEndpoint(String endpoint) {
+    var unused = Endpoint.addresses(endpoint);
+  }
+
+  @Override
+  public CompletableFuture<Bytes> request(String endpoint, Bytes request, Duration timeout) {
+    if (request.size() > ClientHandler.BYTES_MAX) {
+      return CompletableFuture.failedFuture(new ConnectException("the request exceeds 16 MiB"));
+    }
+    CompletableFuture<Bytes> response = new CompletableFuture<>();
+    try {
+      loop.execute(
+          () ->
+              connections
+                  .computeIfAbsent(endpoint, this::dial)
+                  .request(request, response, timeout, loop));
+    } catch (RejectedExecutionException e) {
+      response.completeExceptionally(new ConnectException("the dialer is closed"));
+    }
+    return response;
+  }
+
+  private DialedConnection dial(String endpoint) {
+    DialedConnection connection = new DialedConnection(clusterId);
+    List<Address> addresses = Endpoint.find(endpoint).orElse(List.of());
+    if (isClosed || addresses.isEmpty()) {
+      connection.end(isClosed ? "the dialer is closed" : "the endpoint isn't host:port");
+      return connection;
+    }
+    after(DialedConnection.SILENCE_MAX.toMillis(), connection::onHandshakeTimeout);
+    var unused =
+        connection
+            .ended()
+            .thenRun(() -> after(RECONNECT_MILLIS, () -> connections.remove(endpoint)));
+    Address address = addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
+    lookup
+        .lookUp(address.socket(), loop)
+        .addListener(
+            (Future<SocketAddress> found) -> {
+              if (!found.isSuccess()) {
+                connection.end(ConnectionFailure.describe(found.cause()));
+              } else if (!connection.ended().isDone()) {
+                connect(
+                    connection, found.getNow(), Encryption.ofOutbound(tls, address.serverName()));
+              }
+            });
+    return connection;
+  }
+
+  private void connect(DialedConnection connection, SocketAddress address, Encryption encryption) {
+    ChannelFuture attempt =
+        sockets
+            .connecting(loop, address)
+            .handler(ConnectionPipeline.endingWith(encryption, frames -> connection))
+            .connect();
+    var unused = connection.ended().thenRun(() -> ConnectionPipeline.close(attempt.channel()));
+    attempt.addListener(
+        connected -> {
+          if (!connected.isSuccess()) {
+            connection.end(ConnectionFailure.describe(connected.cause()));
+          }
+        });
+  }
+
+  private void after(long millis, Runnable task) {
+    var unused = loop.schedule(task, millis, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!loop.isShuttingDown()) {
+      loop.execute(
+          () -> {
+            isClosed = true;
+            connections.values().forEach(connection -> connection.end("the dialer is closed"));
+            lookup.close();
+          });
+      var unused = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+  }
+}

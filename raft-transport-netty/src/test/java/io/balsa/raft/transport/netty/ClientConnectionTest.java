@@ -1,0 +1,185 @@
+package io.balsa.raft.transport.netty;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.Transport.ClientHandler;
+import io.balsa.raft.testkit.contract.RecordingInbound;
+import io.balsa.raft.transport.netty.tls.CertificateNames;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.raft.transport.netty.tls.TestAuthority;
+import io.balsa.raft.transport.netty.wire.FrameType;
+import io.balsa.raft.transport.netty.wire.proto.WireRequest;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Connections of clients: what they can do, and their limits. */
+@Timeout(60)
+final class ClientConnectionTest {
+  private static final NodeId A = NodeId.of("a");
+  private static final Bytes HI = Bytes.utf8("hi");
+  private static final ClientHandler ECHO =
+      (client, request) -> CompletableFuture.completedFuture(request);
+
+  private final NettyTransportBuilder builder =
+      NettyTransport.builder(A).bind(new InetSocketAddress("127.0.0.1", 0));
+  private final NettyDialer dialer = NettyDialer.plaintext();
+
+  @SuppressWarnings("NullAway.Init") // Each test calls start.
+  private NettyTransport host;
+
+  @AfterEach
+  void close() {
+    dialer.close();
+    host.close();
+  }
+
+  private NettyTransport start() {
+    host = builder.build();
+    host.start(new RecordingInbound());
+    return host;
+  }
+
+  private CompletableFuture<Bytes> send(NettyDialer from, Bytes request) {
+    return from.request(host.endpoint(A).orElseThrow(), request, Duration.ofSeconds(30));
+  }
+
+  private void assertUnsent(NettyDialer from, Bytes request, String why) {
+    assertThatThrownBy(send(from, request)::join)
+        .hasCauseInstanceOf(ConnectException.class)
+        .hasMessageContaining(why);
+  }
+
+  @Test
+  void pipelinedRequestsAreAnsweredInAnyOrder() {
+    CompletableFuture<Void> allArrived = new CompletableFuture<>();
+    start()
+        .serveClients(
+            (client, request) -> {
+              if (request.getLong(0) == 999) {
+                allArrived.complete(null);
+              }
+              return allArrived.thenApply(done -> request);
+            });
+    List<Bytes> requests = LongStream.range(0, 1000).mapToObj(Bytes::ofLong).toList();
+    var responses = requests.stream().map(request -> send(dialer, request)).toList();
+    assertThat(responses.stream().map(CompletableFuture::join)).isEqualTo(requests);
+  }
+
+  @Test
+  void clientsAreRefusedByDefault() {
+    start();
+    assertUnsent(dialer, HI, "doesn't serve clients");
+  }
+
+  @Test
+  void clientOfAnotherClusterIsRefused() {
+    builder.clusterId(7);
+    start().serveClients(ECHO);
+    assertUnsent(dialer, HI, "cluster 0 instead of 7");
+  }
+
+  @Test
+  void connectionsAreLimited() {
+    builder.clientsMax(1);
+    start().serveClients(ECHO);
+    assertThat(send(dialer, Bytes.EMPTY).join()).isEqualTo(Bytes.EMPTY);
+    try (NettyDialer second = NettyDialer.plaintext()) {
+      assertUnsent(second, HI, "clientsMax");
+    }
+  }
+
+  @Test
+  void requestsAndResponsesBeyondTheMemoryFailAlone() {
+    Bytes large = Bytes.wrap(new byte[600_000]);
+    CompletableFuture<Bytes> held = new CompletableFuture<>();
+    builder.clientBytesMax(1_000_000);
+    start()
+        .serveClients(
+            (client, request) ->
+                request.equals(HI) ? CompletableFuture.completedFuture(large) : held);
+    var first = send(dialer, large);
+    assertUnsent(dialer, large, "clientBytesMax");
+    assertThatThrownBy(send(dialer, HI)::join).hasCauseExactlyInstanceOf(IOException.class);
+    held.complete(HI);
+    assertThat(first.join()).isEqualTo(HI);
+    assertThat(send(dialer, HI).join()).isEqualTo(large);
+    assertThat(send(dialer, large).join()).isEqualTo(HI);
+  }
+
+  @Test
+  void lostConnectionLeavesTheOutcomeUnknown() {
+    CompletableFuture<Void> arrived = new CompletableFuture<>();
+    start()
+        .serveClients(
+            (client, request) -> {
+              arrived.complete(null);
+              return new CompletableFuture<>();
+            });
+    var response = send(dialer, HI);
+    arrived.join();
+    host.close();
+    assertThatThrownBy(response::join).hasCauseExactlyInstanceOf(IOException.class);
+  }
+
+  @Test
+  void framesOfMembersCloseTheConnection() throws IOException {
+    start().serveClients(ECHO);
+    try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
+      client.send(FrameType.CLIENT_HELLO, Handshake.helloTo(0).build());
+      assertThat(client.readAnswer().getSerializedSize()).isZero();
+      client.send(FrameType.MESSAGES, WireRequest.newBuilder().setId(1).build());
+      assertThat(client.bodyBytesUntilClosed()).isZero();
+    }
+  }
+
+  @Test
+  void certificateIdentifiesClientButMakesNoMember(@TempDir Path directory) throws Exception {
+    TestAuthority ca = new TestAuthority(directory, "ca");
+    builder.tls(ReloadingTls.load(ca.settings(ca.issue("a")).build())).bind("http://127.0.0.1:0");
+    try (NettyTransport unchecked = builder.build()) {
+      assertThatThrownBy(() -> unchecked.serveClients(ECHO)).hasMessageContaining("peerIdentity");
+    }
+    builder.peerIdentity(PeerIdentity.commonName());
+    start()
+        .serveClients(
+            (client, request) ->
+                CompletableFuture.completedFuture(
+                    Bytes.utf8(client.flatMap(CertificateNames::commonName).orElse("nobody"))));
+    try (NettyDialer app =
+        NettyDialer.tls(ReloadingTls.load(ca.settings(ca.issue("app")).build()))) {
+      assertThat(send(app, HI).join().toUtf8()).isEqualTo("app");
+    }
+    assertUnsent(dialer, HI, "requires TLS");
+  }
+
+  @Test
+  void clientCannotIntroduceItselfAsNewMember() throws IOException {
+    builder.unknownPeerHandler(
+        new UnknownPeerHandler() {
+          @Override
+          public boolean admits(NodeId node) {
+            return true;
+          }
+        });
+    start().serveClients(ECHO);
+    try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
+      client.send(
+          FrameType.HELLO,
+          new Handshake(NodeId.of("app"), 0).hello(A, ConnectionPurpose.MESSAGES, "127.0.0.1:9"));
+      assertThat(client.readAnswer().getRefusalText()).contains("isn't a member");
+    }
+  }
+}
