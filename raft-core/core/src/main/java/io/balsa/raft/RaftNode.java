@@ -86,7 +86,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * Proposes a command. A follower forwards the command to the leader.
    *
    * <p>If this node doesn't know yet that all members have the command's {@link StateMachine#requiredVersion}, it first
-   * asks the leader. This adds to the timeout, and later commands can overtake the command.
+   * asks the leader. Later commands can then overtake the command.
    *
    * <p>The future completes when this node has applied the command, or when the command has been refused or rejected.
    * If the outcome can't be determined, the future completes with {@link Outcome.Unknown}, at the latest after
@@ -107,7 +107,13 @@ public final class RaftNode<R> implements AutoCloseable {
       pending.onRefused(e.getMessage() == null ? e.toString() : e.getMessage());
       return pending;
     }
-    driver.versionGate().propose(command, version, pending);
+    if (driver.versionGate().hasReached(version)) {
+      driver.propose(command, pending);
+    } else {
+      Runnable giveUp = () -> pending.complete(new Outcome.Unknown<>());
+      RaftRuntime.Timer timeout = driver.versionGate().hold(command, version, pending, giveUp);
+      var unused = pending.whenComplete((outcome, failure) -> timeout.cancel());
+    }
     return pending;
   }
 

@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Collections;
@@ -60,21 +61,26 @@ public final class VersionGate<R> {
                 .formatted(group, membership.version(), stateMachine.version())));
   }
 
-  /** Proposes a command that requires this version, or refuses it. */
-  public void propose(Bytes command, int version, ProposalListener<R> listener) {
-    if (hasReached(version)) {
-      group.propose(command, listener);
-    } else if (heldBytes.get() >= host.config().inboxBytesMax()) {
+  /**
+   * Proposes or refuses a command whose version the group may not have reached.
+   *
+   * @param onTimeout runs after the proposal timeout, unless the returned timer is cancelled
+   */
+  public RaftRuntime.Timer hold(
+      Bytes command, int version, ProposalListener<R> listener, Runnable onTimeout) {
+    if (heldBytes.get() >= host.config().inboxBytesMax()) {
       listener.onRejected(RejectReason.OVERLOADED, Optional.empty());
-    } else {
-      long deadline = host.now() + 2 * host.config().electionTimeoutNanos();
-      Held<R> held = new Held<>(command, version, listener, deadline);
-      heldBytes.addAndGet(held.bytes());
-      check(held);
+      return () -> {};
     }
+    long deadline = host.now() + 2 * host.config().electionTimeoutNanos();
+    Held<R> held = new Held<>(command, version, listener, deadline);
+    heldBytes.addAndGet(held.bytes());
+    check(held);
+    Duration timeout = Duration.ofNanos(host.config().proposalTimeoutNanos());
+    return host.timers().schedule(timeout, () -> group.completions().add(onTimeout));
   }
 
-  private boolean hasReached(int version) {
+  public boolean hasReached(int version) {
     if (version > reached) {
       reached = committed().version();
     }
