@@ -27,10 +27,14 @@ final class ObjectState<T> {
   private final Savable<Object> savable;
   private final Shape savedShape;
   private final Map<String, Operation> commands = new HashMap<>();
+  private final Map<String, Operation> queries = new HashMap<>();
   private final Map<Method, Operation> operations = new HashMap<>();
 
   /** Whether the object may have changed since {@link #takeChanged}. */
   private boolean hasChanged;
+
+  /** The number of possible changes so far, which clients follow. Part of the replicated state. */
+  private long changes;
 
   /** Whether the state is compared before and after each query. */
   private boolean isCompared = ObjectState.class.desiredAssertionStatus();
@@ -55,6 +59,8 @@ final class ObjectState<T> {
       operations.put(method, operation);
       if (!operation.isQuery()) {
         commands.put(operation.name(), operation);
+      } else {
+        queries.put(operation.signature(), operation);
       }
     }
   }
@@ -103,7 +109,7 @@ final class ObjectState<T> {
   }
 
   Reply execute(Operation operation, @Nullable Object[] arguments) {
-    hasChanged = true;
+    markChanged();
     return operation.invoke(object, arguments);
   }
 
@@ -124,7 +130,21 @@ final class ObjectState<T> {
     return reply;
   }
 
+  Operation query(String signature) {
+    Operation operation = queries.get(signature);
+    if (operation == null) {
+      throw new IllegalArgumentException(
+          "this member has no query %s.%s: upgrade the members first".formatted(name, signature));
+    }
+    return operation;
+  }
+
+  long changes() {
+    return changes;
+  }
+
   void markChanged() {
+    changes++;
     hasChanged = true;
   }
 
@@ -137,8 +157,10 @@ final class ObjectState<T> {
   /** Copies the state. Another thread calls the result to encode the copy. */
   Supplier<Bytes> capture(Schema schema) {
     Object saved = save();
+    long savedChanges = changes;
     return () -> {
       ValueOutput out = new ValueOutput(schema);
+      out.writeUnsigned(savedChanges);
       savedShape.write(saved, out);
       return out.toBytes();
     };
@@ -158,7 +180,9 @@ final class ObjectState<T> {
   }
 
   void restore(Bytes encoded) {
-    Object saved = savedShape.read(new ValueInput(encoded));
+    ValueInput in = new ValueInput(encoded);
+    changes = in.readUnsigned();
+    Object saved = savedShape.read(in);
     if (saved == null) {
       throw new IllegalArgumentException("the snapshot contains no state of " + name);
     }

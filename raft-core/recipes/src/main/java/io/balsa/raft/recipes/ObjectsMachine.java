@@ -29,7 +29,7 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
    *   call:         0 | term or 0 | session | object | command | arguments
    *   declaration:  1 | session | node | whether it is the leader | members | schema
    *
-   *   snapshot:     schema table and session owners | number of objects | for each: name | state
+   *   snapshot:     schema table and session owners | number of objects | for each: name | changes | state
    */
   private static final int CALL = 0;
   private static final int DECLARATION = 1;
@@ -37,6 +37,7 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   private final SortedMap<String, ObjectState<?>> objects;
   private final SchemaTable schemas;
   private final SessionOwners sessions = new SessionOwners();
+  private final ObjectQueries queries = new ObjectQueries();
 
   /** The thread that runs a method of an object; null between the methods. */
   private volatile @Nullable Thread running;
@@ -86,6 +87,24 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
     members.forEach(out::writeText);
     schemas.own().writeTo(out);
     return out.toBytes();
+  }
+
+  Bytes encodeActiveSchema() {
+    ValueOutput out = new ValueOutput(Schema.EMPTY);
+    schemas.active().writeTo(out);
+    return out.toBytes();
+  }
+
+  ObjectQueries queries() {
+    return queries;
+  }
+
+  ObjectState<?> object(String name) {
+    ObjectState<?> object = objects.get(name);
+    if (object == null) {
+      throw new IllegalArgumentException("this member has no object " + name);
+    }
+    return object;
   }
 
   /** Returns the members of the group that this replica knows. Thread-safe. */
@@ -239,7 +258,8 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   public void onSessionEnded(long session) {
     sessions.remove(session);
     for (ObjectState<?> object : objects.values()) {
-      if (object.object() instanceof SessionListener listener) {
+      if (object.object() instanceof SessionListener listener
+          && schemas.active().defines("state " + object.name())) {
         listener.onSessionEnded(session);
         object.markChanged();
       }

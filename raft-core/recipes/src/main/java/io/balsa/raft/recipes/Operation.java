@@ -73,6 +73,11 @@ final class Operation {
     return name;
   }
 
+  /** Identifies a query for clients. Unlike commands, queries can be overloaded and can change their types. */
+  String signature() {
+    return name + parameters.stream().map(Shape::name).toList() + ": " + result.name();
+  }
+
   boolean isQuery() {
     return isQuery;
   }

@@ -7,7 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a method of a replicated interface that doesn't change the object. It runs only on the node that calls it. All
+ * Marks a method of a replicated interface that doesn't change the object. It runs only on the node that calls it, or on
+ * one member if a client calls it. All
  * other methods are commands, which run on every node.
  *
  * <p>If a query changed the object, this replica would differ from the others. If assertions are enabled, as they are in

@@ -1,6 +1,5 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.ReadMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
@@ -34,6 +33,6 @@ public final class ReplicatedCounter {
    * method after the node has started.
    */
   public void addListener(LongConsumer listener) {
-    counter.addListener(() -> listener.accept(counter.sync(ReadMode.LOCAL).get()));
+    counter.addListener(() -> listener.accept(counter.sync(counter.observingMode()).get()));
   }
 }

@@ -6,6 +6,7 @@ import io.balsa.raft.recipes.format.ValueInput;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
@@ -89,7 +90,8 @@ public final class ReplicatedMap<K, V> {
   /**
    * Registers a listener, which receives each key that has changed on this node with its new value; the value is empty if
    * the key was removed. Several quick changes of a key can be reported as one. The listener runs on a thread that all
-   * listeners share, and may block. Call this method before the node starts, and only once.
+   * listeners share, and may block. Call this method before the node starts, and only once. A client
+   * reads the whole map after each change.
    */
   public void setListener(BiConsumer<K, Optional<V>> listener) {
     state.setObserver(
@@ -106,6 +108,9 @@ public final class ReplicatedMap<K, V> {
   }
 
   private Map<Bytes, Optional<Bytes>> takeChanged() {
+    if (owner.isClient()) {
+      state.load(new TreeMap<>(map.sync().all())); // reports the differences
+    }
     synchronized (changed) {
       Map<Bytes, Optional<Bytes>> taken = new LinkedHashMap<>(changed);
       changed.clear();

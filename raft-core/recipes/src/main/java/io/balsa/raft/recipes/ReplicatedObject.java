@@ -2,8 +2,9 @@ package io.balsa.raft.recipes;
 
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.recipes.format.Schema;
 import io.balsa.raft.recipes.format.ValueInput;
+import io.balsa.raft.recipes.format.ValueOutput;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import java.lang.reflect.Array;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +63,7 @@ public final class ReplicatedObject<T> {
   private final List<Worker<T>> workers = new CopyOnWriteArrayList<>();
   private final AtomicInteger workerNumber = new AtomicInteger();
   private final Semaphore wakeUps = new Semaphore(1);
+  private final AtomicBoolean isFollowed = new AtomicBoolean();
 
   /** A call of one method of an object. */
   @FunctionalInterface
@@ -254,12 +257,13 @@ public final class ReplicatedObject<T> {
    * @throws IllegalStateException if the node hasn't been started
    */
   public void whenever(Call<T, Boolean> condition, VoidCall<T> task) {
-    NodeId node = owner.connection().node().status().self();
+    String node = connection().name();
     String name =
         "balsa-worker-%s-%s-%d".formatted(state.name(), node, workerNumber.incrementAndGet());
     Worker<T> worker = new Worker<>(name, this, new WakeUpTurn(wakeUps), condition, task);
     workers.add(worker);
     worker.start();
+    follow();
     var unused = owner.caughtUp().thenRun(worker::onChange);
   }
 
@@ -308,14 +312,16 @@ public final class ReplicatedObject<T> {
     Supplier<Boolean> query =
         () -> {
           try {
-            return condition.on(local);
+            return condition.on(owner.isClient() ? sync : local);
           } catch (RuntimeException e) {
             throw e;
           } catch (Exception e) {
             throw new CompletionException(e);
           }
         };
-    return owner.connection().query(ReadMode.LOCAL, query, limit).get();
+    return owner.isClient()
+        ? query.get()
+        : owner.member().query(ReadMode.LOCAL, query, limit).get();
   }
 
   List<Worker<T>> workers() {
@@ -332,6 +338,7 @@ public final class ReplicatedObject<T> {
    */
   public void addListener(Runnable listener) {
     listeners.add(listener);
+    follow();
   }
 
   public void removeListener(Runnable listener) {
@@ -341,8 +348,67 @@ public final class ReplicatedObject<T> {
   /** Called on the apply thread after a batch of commands. */
   void publishChanges() {
     if (state.takeChanged()) {
-      workers.forEach(Worker::onChange);
-      listeners.onChange();
+      owner.machine().queries().onChange(state);
+      onChange();
+    }
+  }
+
+  private void onChange() {
+    workers.forEach(Worker::onChange);
+    listeners.onChange();
+  }
+
+  /** Returns the cheapest mode whose queries see all changes that this process was told about. */
+  ReadMode observingMode() {
+    return owner.isClient() ? ReadMode.LINEARIZABLE : ReadMode.LOCAL;
+  }
+
+  /** Lets a client learn about changes, with one long poll for all listeners and workers. */
+  private void follow() {
+    if (isFollowed.compareAndSet(false, true)) {
+      var unused = owner.caughtUp().thenRun(() -> follow(Bytes.EMPTY));
+    }
+  }
+
+  private void follow(Bytes known) {
+    if (owner.isClient() && connection().isOpen()) {
+      Bytes query = ObjectQueries.encode(known, ObjectQueries.WAIT_MAX, state.name(), null, null);
+      var unused =
+          poll(query, ObjectQueries.WAIT_MAX.multipliedBy(2))
+              .thenAccept(
+                  changes -> {
+                    if (!changes.isEmpty() && !changes.equals(known)) {
+                      onChange();
+                    }
+                    follow(changes);
+                  });
+    }
+  }
+
+  /** Waits until the result of a query may differ from the known one, or for about the given time. Never fails. */
+  <V> CompletableFuture<?> awaitChange(Call<T, V> query, V known, Duration wait) {
+    Recorder call = record(query);
+    ValueOutput reply = new ValueOutput(Schema.EMPTY);
+    call.operation().writeReply(new Reply.Value(known), reply);
+    return poll(
+        ObjectQueries.encode(reply.toBytes(), wait, state.name(), call.operation(), call.arguments),
+        wait.multipliedBy(2));
+  }
+
+  /** After a failure, pauses and returns no bytes. */
+  private CompletableFuture<Bytes> poll(Bytes query, Duration timeout) {
+    return connection()
+        .ask(observingMode(), query, connection().limit(state.name(), timeout))
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.supplyAsync(() -> Bytes.EMPTY, connection().clock()::retry));
+  }
+
+  void requireOutsideOfObjects(String call) {
+    if (owner.machine().isRunningOnThisThread()) {
+      throw new IllegalStateException(
+          "a command or a query has called %s, which each replica would repeat. Call the state directly instead"
+              .formatted(call));
     }
   }
 
@@ -354,16 +420,15 @@ public final class ReplicatedObject<T> {
       Duration timeout,
       @Nullable TaskSession task) {
     ObjectsMachine machine = owner.machine();
-    if (machine.isRunningOnThisThread()) {
-      throw new IllegalStateException(
-          "a command or a query has called %s, which each replica would repeat. Call the state directly instead"
-              .formatted(describe(operation)));
-    }
+    requireOutsideOfObjects(describe(operation));
     TimeLimit limit = connection().limit(describe(operation), timeout);
     if (operation.isQuery()) {
-      return owner
-          .connection()
-          .query(mode, () -> machine.query(state, operation, orEmpty(arguments)), limit);
+      if (connection() instanceof MemberConnection member) {
+        return member.query(mode, () -> machine.query(state, operation, orEmpty(arguments)), limit);
+      }
+      Bytes query =
+          ObjectQueries.encode(Bytes.EMPTY, Duration.ZERO, state.name(), operation, arguments);
+      return connection().ask(mode, query, limit);
     }
     return owner
         .connection()
@@ -424,6 +489,9 @@ public final class ReplicatedObject<T> {
     if (!operation.isQuery()) {
       throw new UnsupportedOperationException(
           describe(operation) + " is a command: only the log can change a replica");
+    }
+    if (owner.isClient()) {
+      throw new UnsupportedOperationException("a client has no replica: use sync or async");
     }
     Bytes reply = owner.machine().query(state, operation, orEmpty(arguments));
     return operation.readReply(new ValueInput(reply));

@@ -65,6 +65,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   private final Shapes shapes;
 
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
+  private final List<ReplicatedLocks> locks = new ArrayList<>();
 
   /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
   private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
@@ -120,10 +121,26 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     return new ReplicatedCounter(add(name, CounterOperations.class, new CounterState()));
   }
 
-  /** Adds a lock. */
-  public ReplicatedLock addLock(String name) {
+  /** Adds locks, semaphores and elections with a TTL of 15 seconds. */
+  public ReplicatedLocks addLocks(String name) {
+    return addLocks(name, Duration.ofSeconds(15));
+  }
+
+  /**
+   * Adds locks, semaphores and elections.
+   *
+   * @param ttl how long the locks of this process remain taken after it has crashed. A holder keeps its lock through an
+   *     outage of half this time
+   * @throws InvalidConfigException unless the TTL is between 100 ms and a day
+   */
+  public ReplicatedLocks addLocks(String name, Duration ttl) {
+    if (ttl.compareTo(Duration.ofMillis(100)) < 0 || ttl.compareTo(Duration.ofDays(1)) > 0) {
+      throw new InvalidConfigException("the TTL of locks must be 100 ms to 1 day, but was " + ttl);
+    }
     LockState state = new LockState();
-    return new ReplicatedLock(add(name, LockOperations.class, state), state);
+    ReplicatedLocks added = new ReplicatedLocks(add(name, LockOperations.class, state), state, ttl);
+    locks.add(added);
+    return added;
   }
 
   /** Returns an object by its name. Throws an {@link IllegalArgumentException} if there is none with this type. */
@@ -139,7 +156,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
 
   /**
    * Sets how long a call waits for its result, for example while there is no leader. Applies to commands and queries,
-   * blocking or not, but not to {@link ReplicatedLock}, {@link ReplicatedObject#during} and the tasks of
+   * blocking or not, but not to {@link ReplicatedLocks}, {@link ReplicatedObject#during} and the tasks of
    * {@link ReplicatedObject#whenever}. Default: 30 seconds.
    */
   public void setTimeout(Duration value) {
@@ -154,7 +171,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   }
 
   /**
-   * Sets how long a process may be silent until its session expires, which releases its locks and calls the objects that
+   * Sets how long a process may be silent until its session expires, which calls the objects that
    * implement {@link SessionListener}. If the process was only paused, its next commands use a new session. Default: one
    * minute. Each process renews its session eight times in this period, with an entry in the log.
    *
@@ -197,15 +214,32 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
    */
   public CompletableFuture<Void> connect(
       RaftNode<SessionResult<Bytes>> node, SessionLimits limits) {
-    Connection opened = new Connection(node, machine(), limits);
-    connection = opened;
-    opened.open();
+    this.limits = limits;
+    MemberConnection opened = new MemberConnection(node, machine(), limits);
+    open(opened);
     var unused =
         opened
             .query(ReadMode.LOCAL, () -> true, opened.limit("the start", TimeLimit.NONE))
             .whenComplete((result, failure) -> caughtUp.complete(null));
     node.beforeClose(this::close);
     return opened.session().thenApply(session -> null);
+  }
+
+  private void open(Connection opened) {
+    connection = opened;
+    opened.open();
+    locks.forEach(each -> each.onConnected(opened));
+  }
+
+  boolean isClient() {
+    return connection != null && !(connection instanceof MemberConnection);
+  }
+
+  MemberConnection member() {
+    if (connection() instanceof MemberConnection member) {
+      return member;
+    }
+    throw new IllegalStateException("these objects belong to a client, not to a member");
   }
 
   CompletableFuture<Void> caughtUp() {
@@ -288,7 +322,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   }
 
   /**
-   * Ends the tasks of {@link ReplicatedObject#whenever}, and then the session, which releases its locks.
+   * Ends the tasks of {@link ReplicatedObject#whenever}, releases the locks, and ends the session.
    * {@link RaftNode#close} calls this method. Blocks for at most nine seconds: six for running tasks, one more for tasks
    * that must be interrupted, and two for the session. Idempotent.
    *
@@ -302,8 +336,9 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     Connection open = connection;
     if (open != null) {
       try {
-        new Shutdown(open).run(workers);
+        new Shutdown(open).run(workers, locks);
       } catch (InterruptedException e) {
+        locks.forEach(ReplicatedLocks::close);
         var unused = open.close();
         Thread.currentThread().interrupt();
       }

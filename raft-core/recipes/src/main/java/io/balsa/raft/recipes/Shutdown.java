@@ -1,6 +1,5 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
@@ -9,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the tasks of a node's objects, and then the session. Takes less than ten seconds, because Docker kills a process
+ * Ends the tasks of a node's objects, their locks, and then the session. Takes less than ten seconds, because Docker kills a process
  * after that time. Used by one thread.
  */
 final class Shutdown {
@@ -28,19 +27,19 @@ final class Shutdown {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(50);
 
   private final Connection connection;
-  private final NodeId node;
+  private final String node;
   private final RaftRuntime runtime;
   private long leaderSeenAt;
   private boolean isAbandoned;
 
   Shutdown(Connection connection) {
     this.connection = connection;
-    this.node = connection.node().status().self();
-    this.runtime = connection.node().runtime();
+    this.node = connection.name();
+    this.runtime = connection.runtime();
     this.leaderSeenAt = runtime.nanoTime();
   }
 
-  void run(List<Worker<?>> workers) throws InterruptedException {
+  void run(List<Worker<?>> workers, List<ReplicatedLocks> locks) throws InterruptedException {
     workers.forEach(Worker::stop);
     List<Worker<?>> others = workers.stream().filter(worker -> !worker.isCurrentThread()).toList();
     if (!await(endOf(others), TASKS_MAX, "running tasks")) {
@@ -49,7 +48,15 @@ final class Shutdown {
         others.forEach(Worker::reportIfRunning);
       }
     }
-    if (!isAbandoned && !await(connection.close(), SESSION_MAX, "the end of the session")) {
+    locks.forEach(ReplicatedLocks::close);
+    CompletableFuture<?> released =
+        CompletableFuture.allOf(
+            locks.stream().map(ReplicatedLocks::released).toArray(CompletableFuture<?>[]::new));
+    if (!isAbandoned
+        && !await(
+            released.thenCompose(done -> connection.close()),
+            SESSION_MAX,
+            "the end of the session")) {
       abandon("the group doesn't respond");
     }
   }
@@ -79,7 +86,8 @@ final class Shutdown {
   }
 
   private void abandonWithoutLeader() {
-    if (connection.node().status().leader().isPresent()) {
+    if (!(connection instanceof MemberConnection member)
+        || member.node().status().leader().isPresent()) {
       leaderSeenAt = runtime.nanoTime();
     } else if (!isAbandoned && since(leaderSeenAt).compareTo(LEADERLESS_MAX) >= 0) {
       abandon("the group has no leader");
@@ -89,7 +97,7 @@ final class Shutdown {
   private void abandon(String reason) {
     isAbandoned = true;
     log.info(
-        "{}: {}, so the session of this node can't be closed. Its locks and jobs are released when"
+        "{}: {}, so the session can't be closed. Its locks expire, and its jobs are released when"
             + " the session expires or the node starts again",
         node,
         reason);

@@ -1,6 +1,5 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.NodeStatus;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.spi.RaftRuntime;
@@ -13,13 +12,13 @@ import java.util.concurrent.TimeoutException;
  * The time limit of one call, which includes all retries. Immutable.
  *
  * @param call the object and the method, for messages
- * @param endNanos the value of {@link NodeClock#nanoTime} at which the call fails
+ * @param endNanos the value of {@link ObjectsClock#nanoTime} at which the call fails
  */
-record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) {
-  /** The limit of calls whose outcome the caller must know, or that must not be given up, such as the release of a lock. */
+record TimeLimit(ObjectsClock clock, String call, Duration timeout, long endNanos) {
+  /** The limit of calls whose outcome the caller must know. */
   static final Duration NONE = Duration.ofDays(36_500);
 
-  private long remainingNanos() {
+  long remainingNanos() {
     return endNanos - clock.nanoTime();
   }
 
@@ -27,9 +26,7 @@ record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) 
   <V> CompletableFuture<V> on(CompletableFuture<V> future) {
     if (!future.isDone() && !timeout.equals(NONE)) {
       RaftRuntime.Timer timer =
-          clock.after(
-              Math.max(0, remainingNanos()),
-              () -> future.completeExceptionally(new TimeoutException()));
+          clock.after(remainingNanos(), () -> future.completeExceptionally(new TimeoutException()));
       var unused = future.whenComplete((result, failure) -> timer.cancel());
     }
     return future;
@@ -45,20 +42,13 @@ record TimeLimit(NodeClock clock, String call, Duration timeout, long endNanos) 
   }
 
   /** Returns the exception for the caller. */
-  Throwable explain(Throwable failure, NodeStatus status) {
+  Throwable explain(Throwable failure, String situation) {
     Throwable cause = unwrap(failure);
     if (!(cause instanceof TimeoutException) && (!isTemporary(cause) || hasTimeLeft())) {
       return cause;
     }
     return new CallTimeoutException(
-        "%s got no result within %s ms; %s".formatted(call, timeout.toMillis(), situation(status)));
-  }
-
-  private static String situation(NodeStatus status) {
-    if (status.isWaitingToBeAdded()) {
-      return status.self() + " isn't a member of the group yet";
-    }
-    return status.leader().map(leader -> "the leader is " + leader).orElse("no leader is known");
+        "%s got no result within %s ms; %s".formatted(call, timeout.toMillis(), situation));
   }
 
   private static boolean isTemporary(Throwable failure) {

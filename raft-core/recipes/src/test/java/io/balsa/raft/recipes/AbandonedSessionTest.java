@@ -20,23 +20,22 @@ final class AbandonedSessionTest {
 
   private static final class Process {
     final ReplicatedObjects objects = new ReplicatedObjects();
-    final ReplicatedLock lock = objects.addLock("lock");
     final ReplicatedCounter counter = objects.addCounter("counter");
   }
 
   @Test
-  void removedMemberLosesItsLocks() throws Exception {
+  void removedMemberLosesItsSession() throws Exception {
     List<Process> processes = Stream.generate(Process::new).limit(3).toList();
     try (MemoryGroup<SessionResult<Bytes>> group =
         new MemoryGroup<>(processes.stream().map(process -> process.objects).toList())) {
       for (int i = 0; i < processes.size(); i++) {
         processes.get(i).objects.connect(group.node(i)).join();
       }
-      ReplicatedLock.Hold lost = processes.get(0).lock.acquire().get(30, TimeUnit.SECONDS);
       Outcome<?> removal = group.node(1).removeMember(group.node(0).status().self()).join();
       assertThat(removal).isInstanceOf(Outcome.Committed.class);
-      ReplicatedLock.Hold next = processes.get(1).lock.acquire().get(30, TimeUnit.SECONDS);
-      assertThat(next.token()).isGreaterThan(lost.token());
+      while (processes.get(1).objects.machine().sessions().containsValue("n0")) {
+        assertThat(processes.get(1).counter.add(1).get(30, TimeUnit.SECONDS)).isPositive();
+      }
     }
   }
 

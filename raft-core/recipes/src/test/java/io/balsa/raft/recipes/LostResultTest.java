@@ -134,7 +134,7 @@ final class LostResultTest {
       group.network().isolate(NodeId.of("n0"));
       hasNoLeader.await();
 
-      worker.objects.connection().endSession(worker.objects.connection().sessionId());
+      worker.objects.connection().endSession(worker.objects.connection().session().join().id());
       var unused = group.node(0).propose(Bytes.EMPTY).join(); // is rejected after that request
       group.network().heal();
 

@@ -120,7 +120,7 @@ final class ReplicatedObjectsTest {
         objects.add("account", Account.class, new AccountState());
     final ReplicatedMap<String, Long> rates = objects.addMap("rates", String.class, Long.class);
     final ReplicatedCounter ids = objects.addCounter("ids");
-    final ReplicatedLock lock = objects.addLock("lock");
+    final ReplicatedLocks lock = objects.addLocks("lock");
     final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges =
         new LinkedBlockingQueue<>();
   }
@@ -221,7 +221,7 @@ final class ReplicatedObjectsTest {
         .isInstanceOfSatisfying(
             ReplicatedCallException.class,
             e -> assertThat(e.type()).isEqualTo("java.lang.ArithmeticException"));
-    assertThat(banks).allMatch(bank -> !bank.objects.connection().node().stopped().isDone());
+    assertThat(banks).allMatch(bank -> !bank.objects.member().node().stopped().isDone());
   }
 
   @Test
@@ -229,7 +229,7 @@ final class ReplicatedObjectsTest {
     RaftNode<SessionResult<Bytes>> leader = group.leader();
     Bank bank =
         banks.stream()
-            .filter(each -> each.objects.connection().node() == leader)
+            .filter(each -> each.objects.member().node() == leader)
             .findFirst()
             .orElseThrow();
     Account current = bank.account.during(new LeaderTerm(leader.status().term()));
@@ -297,30 +297,18 @@ final class ReplicatedObjectsTest {
 
   @Test
   void lockIsHeldByOneProcessAtATime() throws Exception {
-    ReplicatedLock.Hold first = get(banks.get(0).lock.acquire());
-    CompletableFuture<ReplicatedLock.Hold> cancelled = banks.get(1).lock.acquire();
-    CompletableFuture<ReplicatedLock.Hold> waiting = banks.get(2).lock.acquire();
+    LockHold first = get(banks.get(0).lock.acquire("a"));
+    CompletableFuture<LockHold> cancelled = banks.get(1).lock.acquire("a");
+    CompletableFuture<LockHold> waiting = banks.get(2).lock.acquire("a");
     assertThat(get(banks.get(1).ids.get())).isNotNegative();
     assertThat(waiting).isNotDone();
     cancelled.cancel(false);
     first.close();
-    ReplicatedLock.Hold second = get(waiting);
+    LockHold second = get(waiting);
     assertThat(second.token()).isGreaterThan(first.token());
     assertThat(first.lost()).isNotDone();
     second.close();
-    get(banks.get(0).lock.acquire()).close();
-  }
-
-  @Test
-  void lockOfAnEndedSessionIsReleased() {
-    LockState state = new LockState();
-    state.enqueue(new Caller(1), 7);
-    state.enqueue(new Caller(2), 7);
-    assertThat(state.queue()).extracting(LockState.Ticket::session).containsExactly(1L, 2L);
-    state.onSessionEnded(1);
-    assertThat(state.queue()).extracting(LockState.Ticket::session).containsExactly(2L);
-    state.release(state.queue().get(0).token());
-    assertThat(state.queue()).isEmpty();
+    get(banks.get(0).lock.acquire("a")).close();
   }
 
   @Test

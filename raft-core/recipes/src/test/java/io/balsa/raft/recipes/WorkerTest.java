@@ -218,7 +218,10 @@ final class WorkerTest {
               return;
             }
             long first = process.objects.connection().session().join().id();
-            process.objects.connection().endSession(process.objects.connection().sessionId());
+            process
+                .objects
+                .connection()
+                .endSession(process.objects.connection().session().join().id());
             while (process.objects.connection().session().join().id() == first) {
               Thread.onSpinWait();
             }

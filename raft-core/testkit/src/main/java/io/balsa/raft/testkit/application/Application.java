@@ -17,9 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -59,14 +57,16 @@ public final class Application {
   }
 
   /** Adds a group whose clients compete for a lock. Called before the hosts start. */
-  public void addLock() {
+  public void addLock(boolean trustsClocks) {
     SessionLimits limits =
         SessionLimits.DEFAULT
             .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(6, 30)))))
             .withCommandsMax(stage.pick(List.of(1, 64)))
             .withResultBytesMax(stage.pick(List.of(0, 0, 1_000)));
-    SortedSet<Long> tokens = new TreeSet<>();
-    add((group, id) -> new LockReplica(group, id, limits, tokens));
+    Duration ttl = Duration.ofNanos(stage.elections(stage.pick(List.of(4, 12))));
+    LockUser.Contest contest =
+        new LockUser.Contest(stage.pick(List.of(1, 1, 2)), ttl, trustsClocks, new TreeMap<>());
+    add((group, id) -> new LockReplica(group, id, limits, contest));
   }
 
   private void add(BiFunction<Group, NodeId, Replica<?>> newReplica) {

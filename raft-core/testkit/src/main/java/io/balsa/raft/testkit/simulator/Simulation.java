@@ -89,7 +89,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
       application.addLedgers();
     }
     if (enablesBuiltIn("locks", keepsDisks ? 0.15 : 0)) {
-      application.addLock();
+      application.addLock(swarm.fastClock() == 0 && !swarm.has(FaultKind.CLOCK_JUMPS));
     }
     this.probesNodes = enablesBuiltIn("probes", 0.5);
   }

@@ -24,7 +24,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.recipes.ReplicatedLock;
+import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.Snapshot;
@@ -272,10 +272,10 @@ final class RareCallsTest {
   @Test
   void objectsWorkAgainAfterARemovalDuringTheirStart() {
     ReplicatedObjects others = new ReplicatedObjects();
-    var unused = others.addLock("lock");
+    var unused = others.addLocks("lock");
     RaftNode<?> a = open(A, others, A);
     ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedLock lock = objects.addLock("lock");
+    ReplicatedLocks lock = objects.addLocks("lock");
     var b = open(B, objects, A);
     runtime.join(a.addMember(B, "b"));
     runtime.advance(MINUTE);
@@ -302,7 +302,7 @@ final class RareCallsTest {
     assertThat(connected).isCompletedExceptionally();
     runtime.join(a.addMember(B, "b"));
     runtime.advance(MINUTE);
-    assertThat(runtime.join(lock.acquire()).token()).isOne();
+    assertThat(runtime.join(lock.acquire("a")).token()).isOne();
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {

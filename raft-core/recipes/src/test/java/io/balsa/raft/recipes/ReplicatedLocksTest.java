@@ -1,12 +1,12 @@
 package io.balsa.raft.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.recipes.ReplicatedLock.Hold;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Every ticket has an owner until it is gone, and a holder learns that it has lost its lock. */
 @Timeout(120)
-final class ReplicatedLockTest {
+final class ReplicatedLocksTest {
   /** The group keeps no results, and no session expires during a test. */
   private static final SessionLimits LIMITS =
       SessionLimits.DEFAULT.withResultBytesMax(0).withTtl(Duration.ofHours(1));
@@ -34,14 +34,13 @@ final class ReplicatedLockTest {
 
   private static final class Process {
     final ReplicatedObjects objects = new ReplicatedObjects();
-    final LockState state = new LockState();
-    final ReplicatedLock lock =
-        new ReplicatedLock(objects.add("lock", LockOperations.class, state), state);
+    final ReplicatedLocks lock = objects.addLocks("lock", Duration.ofHours(1));
+    final LockState state = (LockState) objects.get("lock", LockOperations.class).state().object();
     final ReplicatedMap<String, String> map = objects.addMap("map", String.class, String.class);
     final ReplicatedObject<Runnable> faulty = objects.add("faulty", Runnable.class, new Faulty());
 
     RaftNode<?> node() {
-      return objects.connection().node();
+      return objects.member().node();
     }
 
     NodeId id() {
@@ -92,24 +91,24 @@ final class ReplicatedLockTest {
   @Test
   void lockIsAcquiredAlthoughResultWasEvicted() throws Exception {
     group.network().cutOneWay(leader.id(), follower.id());
-    CompletableFuture<Hold> acquired = follower.lock.acquire();
-    while (leader.state.queue().isEmpty()) {
+    CompletableFuture<LockHold> acquired = follower.lock.acquire("a");
+    while (leader.state.tickets().isEmpty()) {
       get(leader.map.put("k", ""));
     }
     group.network().heal();
     get(acquired).close();
-    get(leader.lock.acquire()).close();
+    get(leader.lock.acquire("a")).close();
   }
 
   @Test
   void rejectedReleaseIsRepeated() throws Exception {
-    Hold hold = get(follower.lock.acquire());
+    LockHold hold = get(follower.lock.acquire("a"));
     group.network().isolate(follower.id());
     List<CompletableFuture<?>> waiting = fillSessionQueue();
     hold.close();
     waiting.forEach(call -> call.cancel(false));
     group.network().heal();
-    get(leader.lock.acquire()).close();
+    get(leader.lock.acquire("a")).close();
   }
 
   /** Proposes commands until the follower's session has no room for another one. */
@@ -131,18 +130,18 @@ final class ReplicatedLockTest {
   @Test
   void ticketOfCallThatWasCancelledInFlightIsReleased() throws Exception {
     group.network().cutOneWay(leader.id(), follower.id());
-    follower.lock.acquire().cancel(false);
-    while (leader.state.queue().isEmpty()) {
+    follower.lock.acquire("a").cancel(false);
+    while (leader.state.tickets().isEmpty()) {
       get(leader.map.put("k", ""));
     }
     group.network().heal();
-    get(leader.lock.acquire()).close();
+    get(leader.lock.acquire("a")).close();
   }
 
   @Test
   void holderAndWaiterLearnThatTheirNodeIsClosed() throws Exception {
-    Hold hold = get(follower.lock.acquire());
-    CompletableFuture<Hold> waiting = follower.lock.acquire();
+    LockHold hold = get(follower.lock.acquire("a"));
+    CompletableFuture<LockHold> waiting = follower.lock.acquire("a");
     get(follower.map.put("k", ""));
     follower.node().close();
     assertThat(hold.lost()).isCompleted();
@@ -151,25 +150,40 @@ final class ReplicatedLockTest {
 
   @Test
   void holderLearnsThatItsNodeHasFailed() throws Exception {
-    Hold hold = get(leader.lock.acquire());
+    LockHold hold = get(leader.lock.acquire("a"));
     assertThat(leader.faulty.runAsync(Runnable::run)).failsWithin(WAIT);
     assertThat(hold.lost()).succeedsWithin(WAIT);
   }
 
   @Test
-  void holderLearnsThatItsNodeWasRemoved() throws Exception {
-    Hold hold = get(follower.lock.acquire());
-    var unused = leader.node().removeMember(follower.id());
-    assertThat(hold.lost()).succeedsWithin(WAIT);
+  void lockOutlastsTheSession() throws Exception {
+    LockHold hold = get(follower.lock.acquire("a"));
+    Connection connection = follower.objects.connection();
+    connection.endSession(connection.session().join().id());
+    assertThat(get(follower.lock.tryAcquire("a", Duration.ZERO))).isEmpty();
+    get(hold.release());
+    assertThat(get(leader.lock.tryAcquire("a", Duration.ZERO))).isPresent();
   }
 
   @Test
-  void holderLearnsThatItsSessionHasEnded() throws Exception {
-    Hold hold = get(follower.lock.acquire());
-    long session = follower.state.queue().get(0).session();
-    follower.objects.connection().endSession(session);
-    assertThat(hold.lost()).succeedsWithin(WAIT);
-    assertThat(get(follower.lock.acquire()).token()).isGreaterThan(hold.token());
+  void fencedLockIsReentrantAndBelongsToItsThread() throws Exception {
+    FencedLock lock = follower.lock.get("a");
+    assertThat(lock.tryLock()).isTrue();
+    long token = lock.token();
+    assertThat(follower.lock.get("a").tryLock(0, TimeUnit.SECONDS)).isTrue();
+    lock.unlock();
+    assertThat(lock.token()).isEqualTo(token);
+    boolean isShared = get(CompletableFuture.supplyAsync(lock::tryLock));
+    assertThat(isShared).isFalse();
+    lock.unlock();
+    assertThatThrownBy(lock::unlock).hasMessageContaining("doesn't hold");
+    assertThat(follower.state.save().queues()).isEmpty();
+
+    assertThat(lock.tryLock()).isTrue();
+    assertThat(lock.token()).isGreaterThan(token);
+    follower.objects.close();
+    assertThatThrownBy(lock::tryLock).hasMessageContaining("was lost");
+    assertThatThrownBy(lock::unlock).hasMessageContaining("was lost");
   }
 
   private static <V> V get(CompletableFuture<V> future) throws Exception {

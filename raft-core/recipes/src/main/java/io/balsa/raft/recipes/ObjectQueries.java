@@ -1,0 +1,111 @@
+package io.balsa.raft.recipes;
+
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.recipes.format.Schema;
+import io.balsa.raft.recipes.format.ValueInput;
+import io.balsa.raft.recipes.format.ValueOutput;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Answers encoded queries on a member. A long poll waits while the caller already knows the answer. Thread-safe. */
+final class ObjectQueries {
+  /*
+   *   query:  known answer or nothing | nanoseconds to wait | object | signature | arguments
+   *
+   * Without a signature, the answer is the object's number of changes. The empty query asks for the schema.
+   */
+  static final Bytes SCHEMA = Bytes.EMPTY;
+  static final Duration WAIT_MAX = Duration.ofSeconds(5);
+
+  private record Poll(ObjectState<?> object, Runnable check) {}
+
+  private final Set<Poll> polls = Collections.synchronizedSet(new LinkedHashSet<>());
+
+  static Bytes encode(
+      Bytes known,
+      Duration wait,
+      String object,
+      @Nullable Operation operation,
+      @Nullable Object @Nullable [] arguments) {
+    ValueOutput out = new ValueOutput(Schema.EMPTY);
+    out.writeBlock(known.toByteArray());
+    out.writeUnsigned(wait.toNanos());
+    out.writeText(object);
+    out.writeText(operation == null ? "" : operation.signature());
+    if (operation != null) {
+      operation.writeArguments(arguments, out);
+    }
+    return out.toBytes();
+  }
+
+  /** The future fails with an {@link IllegalArgumentException} if the query is malformed or unknown. */
+  CompletableFuture<Bytes> answer(MemberConnection member, ReadMode mode, Bytes query) {
+    return member.node().query(mode, () -> start(member, query)).thenCompose(answer -> answer);
+  }
+
+  /** Runs on the apply thread, so no change comes between the first answer and the registration. */
+  private CompletableFuture<Bytes> start(MemberConnection member, Bytes query) {
+    ObjectsMachine machine = member.machine();
+    if (query.equals(SCHEMA)) {
+      return CompletableFuture.completedFuture(machine.encodeActiveSchema());
+    }
+    ValueInput in = new ValueInput(query);
+    Bytes known = Bytes.wrap(in.readBlock());
+    long waitNanos = Math.min(in.readUnsigned(), WAIT_MAX.toNanos());
+    ObjectState<?> object = machine.object(in.readText());
+    Supplier<Bytes> read = decode(machine, object, in);
+    CompletableFuture<Bytes> answer = new CompletableFuture<>();
+    Poll poll = new Poll(object, () -> check(read, known, answer));
+    poll.check().run();
+    if (!answer.isDone()) {
+      polls.add(poll);
+      RaftRuntime.Timer timer = member.clock().after(waitNanos, () -> answer.complete(known));
+      var unused =
+          answer.whenComplete(
+              (result, failure) -> {
+                timer.cancel();
+                polls.remove(poll);
+              });
+    }
+    return answer;
+  }
+
+  private static Supplier<Bytes> decode(
+      ObjectsMachine machine, ObjectState<?> object, ValueInput in) {
+    String signature = in.readText();
+    if (signature.isEmpty()) {
+      return () -> Bytes.ofLong(object.changes());
+    }
+    Operation operation = object.query(signature);
+    @Nullable Object[] arguments = operation.readArguments(in, 0);
+    return () -> machine.query(object, operation, arguments);
+  }
+
+  private static void check(Supplier<Bytes> read, Bytes known, CompletableFuture<Bytes> answer) {
+    try {
+      Bytes current = read.get();
+      if (!current.equals(known)) {
+        answer.complete(current);
+      }
+    } catch (RuntimeException e) {
+      answer.completeExceptionally(e);
+    }
+  }
+
+  /** Called on the apply thread. */
+  void onChange(ObjectState<?> object) {
+    for (Poll poll : List.copyOf(polls)) {
+      if (poll.object() == object) {
+        poll.check().run();
+      }
+    }
+  }
+}
