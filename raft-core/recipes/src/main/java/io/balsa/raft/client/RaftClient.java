@@ -48,6 +48,7 @@ public final class RaftClient implements AutoCloseable {
   private final Hosts hosts;
   private final Map<GroupId, RemoteGroup<?>> groups = new ConcurrentHashMap<>();
   private final Queue<RaftSession<?>> sessions = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> closingTasks = new ConcurrentLinkedQueue<>();
 
   private RaftClient(Builder settings, RaftRuntime runtime, Runnable closeRuntime) {
     this.runtime = runtime;
@@ -122,6 +123,11 @@ public final class RaftClient implements AutoCloseable {
     return timeout;
   }
 
+  /** Registers a task that {@link #close} runs first, while the client still works. */
+  public void beforeClose(Runnable task) {
+    closingTasks.add(task);
+  }
+
   void own(RaftSession<?> session) {
     sessions.add(session);
     var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
@@ -130,6 +136,9 @@ public final class RaftClient implements AutoCloseable {
   /** Fails all pending calls, and waits up to two seconds until the groups have closed the client's sessions. Idempotent. */
   @Override
   public void close() {
+    for (Runnable task = closingTasks.poll(); task != null; task = closingTasks.poll()) {
+      task.run();
+    }
     calls.close();
     var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
     try {

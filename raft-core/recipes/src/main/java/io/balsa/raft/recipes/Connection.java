@@ -44,7 +44,7 @@ abstract class Connection {
   private CompletableFuture<RaftSession<Bytes>> session = new CompletableFuture<>();
   private boolean isClosed;
 
-  /** @param stopped completes when the node or the client can't be used any more */
+  /** @param stopped completes when the node stops; never for a client, which closes its objects */
   Connection(String name, RaftRuntime runtime, CompletableFuture<?> stopped) {
     this.name = name;
     this.runtime = runtime;

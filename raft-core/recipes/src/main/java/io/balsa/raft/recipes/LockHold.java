@@ -69,7 +69,7 @@ public final class LockHold implements AutoCloseable {
     return lost.copy();
   }
 
-  /** Ends the hold. The future completes when the group knows it, or the lease is left to expire. Idempotent. */
+  /** Ends the hold. The future completes when the group knows it, or the lease is left to expire. Its continuations must not block. Idempotent. */
   public CompletableFuture<Void> release() {
     close();
     return released.copy();

@@ -48,21 +48,24 @@ final class ObjectQueries {
 
   /** The future fails with an {@link IllegalArgumentException} if the query is malformed or unknown. */
   CompletableFuture<Bytes> answer(MemberConnection member, ReadMode mode, Bytes query) {
-    return member.node().query(mode, () -> start(member, query)).thenCompose(answer -> answer);
+    CompletableFuture<Bytes> answer = new CompletableFuture<>();
+    return member
+        .node()
+        .query(mode, () -> start(member, query, answer))
+        .thenCompose(isDone -> answer);
   }
 
   /** Runs on the apply thread, so no change comes between the first answer and the registration. */
-  private CompletableFuture<Bytes> start(MemberConnection member, Bytes query) {
+  private boolean start(MemberConnection member, Bytes query, CompletableFuture<Bytes> answer) {
     ObjectsMachine machine = member.machine();
     if (query.equals(SCHEMA)) {
-      return CompletableFuture.completedFuture(machine.encodeActiveSchema());
+      return answer.complete(machine.encodeActiveSchema());
     }
     ValueInput in = new ValueInput(query);
     Bytes known = Bytes.wrap(in.readBlock());
     long waitNanos = Math.min(in.readUnsigned(), WAIT_MAX.toNanos());
     ObjectState<?> object = machine.object(in.readText());
     Supplier<Bytes> read = decode(machine, object, in);
-    CompletableFuture<Bytes> answer = new CompletableFuture<>();
     Poll poll = new Poll(object, () -> check(read, known, answer));
     poll.check().run();
     if (!answer.isDone()) {
@@ -75,7 +78,7 @@ final class ObjectQueries {
                 polls.remove(poll);
               });
     }
-    return answer;
+    return answer.isDone();
   }
 
   private static Supplier<Bytes> decode(

@@ -2,9 +2,12 @@ package io.balsa.raft.recipes;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.client.ClientService;
+import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.recipes.format.Shapes;
@@ -173,7 +176,8 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   /**
    * Sets how long a process may be silent until its session expires, which calls the objects that
    * implement {@link SessionListener}. If the process was only paused, its next commands use a new session. Default: one
-   * minute. Each process renews its session eight times in this period, with an entry in the log.
+   * minute. Each process renews its session eight times in this period, with an entry in the log. Clients use the
+   * TTL of the members.
    *
    * @throws IllegalStateException if the objects are already connected with their node
    */
@@ -225,6 +229,36 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     return opened.session().thenApply(session -> null);
   }
 
+  /** Like {@link #connect(RaftClient, GroupId)}, for the default group. */
+  public CompletableFuture<Void> connect(RaftClient client) {
+    return connect(client, GroupId.DEFAULT);
+  }
+
+  /**
+   * Connects the objects of a process that isn't a member. It adds the objects that it needs as the members do, which must
+   * {@link #serve} them. Closing the client closes the objects.
+   *
+   * <p>The future completes when the session is open. It fails with an {@link InvalidConfigException} unless all members
+   * support this version of the objects. All commands then fail, too.
+   */
+  public CompletableFuture<Void> connect(RaftClient client, GroupId group) {
+    var unused = machine(); // No more objects can be added.
+    open(new ClientConnection(client.runtime(), client.group(group, ENCODED), shapes.schema()));
+    caughtUp.complete(null);
+    client.beforeClose(this::close);
+    return connection().session().thenApply(session -> null);
+  }
+
+  /** Lets clients call the objects of this member, after its start: {@code objects.serve(ClientService.on(node.transport()))}. */
+  public void serve(ClientService service) {
+    MemberConnection member = member();
+    service.add(
+        member.node(),
+        ENCODED,
+        limits,
+        (mode, query) -> machine().queries().answer(member, mode, query));
+  }
+
   private void open(Connection opened) {
     connection = opened;
     opened.open();
@@ -232,7 +266,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   }
 
   boolean isClient() {
-    return connection != null && !(connection instanceof MemberConnection);
+    return connection instanceof ClientConnection;
   }
 
   MemberConnection member() {
