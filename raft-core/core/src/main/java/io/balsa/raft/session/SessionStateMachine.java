@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Wraps a state machine so that each command of a session takes effect only once, even if the log contains it
@@ -33,29 +34,40 @@ import java.util.Optional;
  * <p>Calls the wrapped state machine on the apply thread. Snapshots contain the session table, followed by the wrapped
  * state.
  *
- * <p>Doesn't support a {@link DurableStateMachine}. After a crash, the state on disk could contain the effect of a
- * command that is missing in the restored session table, and a retry would apply the command again. A durable state
- * machine must therefore store a session table of its own, in the same atomic write as its state.
- *
- * <p>If the wrapped state machine throws a {@link io.balsa.raft.model.StorageException.Retryable} while it applies a
- * command, the replica stops instead of waiting for disk space.
+ * <p>Wrap a {@link DurableStateMachine} with {@link #of}. It stores the session table together with its state, and the replica
+ * waits if the disk is too full for this write. A {@link io.balsa.raft.model.StorageException.Retryable} from a command
+ * itself stops the replica.
  *
  * @param <R> the result of a command
  */
-public final class SessionStateMachine<R> implements StateMachine<SessionResult<R>> {
+public sealed class SessionStateMachine<R> implements StateMachine<SessionResult<R>>
+    permits DurableSessions {
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
-  private SessionTable table = new SessionTable();
+  SessionTable table = new SessionTable();
 
-  /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}. */
+  /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
   public SessionStateMachine(StateMachine<R> stateMachine, ResultCodec<R> codec) {
-    if (stateMachine instanceof DurableStateMachine) {
+    if (stateMachine instanceof DurableStateMachine && !(this instanceof DurableSessions)) {
       throw new InvalidConfigException(
-          "SessionStateMachine doesn't support a DurableStateMachine: a retry after a crash could"
-              + " be applied twice");
+          "a DurableStateMachine must store its sessions, or a retry after a crash could be"
+              + " applied twice: extend RocksStateMachine or implement sessionRows, and wrap it"
+              + " with SessionStateMachine.of");
     }
     this.stateMachine = stateMachine;
     this.codec = codec;
+  }
+
+  /**
+   * Wraps any state machine. If it is a {@link DurableStateMachine}, so is the result.
+   *
+   * @throws InvalidConfigException if it is durable, but has no {@link DurableStateMachine#sessionRows}
+   */
+  public static <R> SessionStateMachine<R> of(StateMachine<R> stateMachine, ResultCodec<R> codec) {
+    return stateMachine instanceof DurableStateMachine<R> durable
+            && durable.sessionRows().isPresent()
+        ? new DurableSessions<>(durable, codec, durable.sessionRows().get())
+        : new SessionStateMachine<>(stateMachine, codec);
   }
 
   /** Encodes a command without a session, which takes effect each time it is committed. */
@@ -116,13 +128,17 @@ public final class SessionStateMachine<R> implements StateMachine<SessionResult<
 
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
-    new SessionBatch<>(table, stateMachine, codec, results::add).apply(commands, through);
+    applyBatch(commands, through, results::add);
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
-    new SessionBatch<>(table, stateMachine, codec, results::add).apply(commands, through);
+    applyBatch(commands, through, results::add);
     return results;
+  }
+
+  void applyBatch(List<Entry> commands, EntryId through, Consumer<SessionResult<R>> results) {
+    new SessionBatch<>(table, stateMachine, codec, results).apply(commands, through);
   }
 
   @Override

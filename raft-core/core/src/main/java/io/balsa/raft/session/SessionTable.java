@@ -37,6 +37,9 @@ final class SessionTable {
   /** The sessions that ended since {@link #takeEnded}, in this order. Empty between two entries. */
   private List<Long> ended = List.of();
 
+  /** Null unless the state machine is durable. */
+  private @Nullable SessionJournal journal;
+
   SessionTable() {
     this(new LogTime(0), SessionLimits.DEFAULT);
   }
@@ -44,6 +47,10 @@ final class SessionTable {
   private SessionTable(LogTime time, SessionLimits limits) {
     this.time = time;
     this.limits = limits;
+  }
+
+  void reportTo(SessionJournal newJournal) {
+    journal = newJournal;
   }
 
   long logTime() {
@@ -55,6 +62,9 @@ final class SessionTable {
   }
 
   void open(long session, SessionLimits newLimits) {
+    if (journal != null) {
+      journal.onOpened(session, newLimits);
+    }
     limits = newLimits;
     Invariant.check(!sessions.containsKey(session), "session %d was opened twice", session);
     sessions.put(session, new SessionState(session, time.now()));
@@ -69,6 +79,9 @@ final class SessionTable {
 
   /** Stores the outcome of a command that was passed to the state machine. */
   void applied(long session, long number, CommandOutcome outcome) {
+    if (journal != null) {
+      journal.onApplied(session, number, outcome);
+    }
     SessionState state = sessions.get(session);
     if (state != null) {
       state.applied(number, outcome, limits.resultBytesMax());
@@ -82,11 +95,19 @@ final class SessionTable {
 
   /** Removes the session, and returns whether it existed. */
   boolean close(SessionCommand.Header header) {
-    if (touch(header) == null || sessions.remove(header.session()) == null) {
+    if (touch(header) == null) {
       return false;
     }
-    addEnded(header.session());
+    remove(header.session());
     return true;
+  }
+
+  void remove(long session) {
+    if (journal != null) {
+      journal.onRemoved(session);
+    }
+    sessions.remove(session);
+    addEnded(session);
   }
 
   private void addEnded(long session) {
@@ -104,6 +125,9 @@ final class SessionTable {
   }
 
   private @Nullable SessionState touch(SessionCommand.Header header) {
+    if (journal != null) {
+      journal.onTouched(header);
+    }
     time.advance(header.stamp(), limits.ttlNanos());
     SessionState session = sessions.remove(header.session());
     if (session != null) {

@@ -1,6 +1,10 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * A state machine that stores its state on disk. Each atomic write must also store the id of the last applied entry.
@@ -31,4 +35,39 @@ public interface DurableStateMachine<R> extends StateMachine<R> {
    * @return an applied entry; the effects of this entry and of all entries before it are durable
    */
   EntryId flush();
+
+  /**
+   * Returns a checksum that is equal for equal states, unlike the snapshots of most databases. The simulator compares replicas
+   * by it. May read the whole state. By default, returns empty.
+   */
+  default OptionalLong checksum() {
+    return OptionalLong.empty();
+  }
+
+  /** Returns the place for the session table. By default, returns empty: the state machine can't have sessions. */
+  default Optional<SessionRows> sessionRows() {
+    return Optional.empty();
+  }
+
+  /**
+   * A list of rows that a state machine stores for {@code SessionStateMachine}. The rows are part of its flushes and
+   * snapshots, but not of its {@link #checksum}, because they differ between replicas. Called by one thread at a time.
+   */
+  interface SessionRows {
+    /** Returns all rows in order. Called when the state machine is wrapped, and after each restore. */
+    List<Bytes> read();
+
+    /**
+     * Runs a task that applies entries and changes rows, and then stores all effects in one atomic write.
+     *
+     * @throws io.balsa.raft.model.StorageException.Retryable if the disk is full. The next call must store these effects too
+     */
+    void atomically(Runnable task);
+
+    /** Adds a row. Called only within {@link #atomically}. */
+    void append(Bytes row);
+
+    /** Deletes all rows. Called only within {@link #atomically}. */
+    void clear();
+  }
 }

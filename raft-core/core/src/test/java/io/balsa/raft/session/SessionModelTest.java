@@ -33,6 +33,7 @@ final class SessionModelTest {
     Replica single = new Replica();
     Replica runs = new Replica();
     Replica restarting = new Replica();
+    DurableReplica durable = new DurableReplica();
     List<Bytes> run = new ArrayList<>();
     List<SessionResult<String>> expectedOfRun = new ArrayList<>();
     CommandGenerator generator = new CommandGenerator(random);
@@ -50,6 +51,13 @@ final class SessionModelTest {
       expectedOfRun.add(expected);
       if (random.nextInt(8) == 0 || index == ENTRIES) {
         assertThat(runs.applyAll(run)).as("seed %d", seed).isEqualTo(expectedOfRun);
+        assertThat(durable.run(run, random.nextInt(10) == 0))
+            .as("seed %d", seed)
+            .isEqualTo(expectedOfRun);
+        if (random.nextInt(10) == 0) {
+          durable.restart();
+          assertThat(single.capture().startsWith(durable.table())).as("seed %d", seed).isTrue();
+        }
         run.clear();
         expectedOfRun.clear();
         assertThat(runs.capture()).as("seed %d at %d", seed, index).isEqualTo(single.capture());

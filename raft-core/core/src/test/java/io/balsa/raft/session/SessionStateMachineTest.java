@@ -225,7 +225,23 @@ final class SessionStateMachineTest {
   }
 
   @Test
-  void durableStateMachineIsRejected() {
+  void durableCommandsStayCheapWithManySessions() {
+    DurableReplica durable = new DurableReplica();
+    for (int i = 0; i < 1000; i++) {
+      durable.run(List.of(new SessionCommand.Open(Replica.LIMITS).encode()), false);
+    }
+    durable.writtenBytes = 0;
+    for (int i = 0; i < 2000; i++) {
+      durable.run(List.of(Replica.numbered(1, i, 0, i + 1).encode()), false);
+    }
+    assertThat(durable.writtenBytes / 2000).isLessThan(400);
+    assertThat(durable.read()).hasSizeLessThan(100);
+  }
+
+  @Test
+  void durableStateMachineWithoutSessionRowsIsRejected() {
+    assertThatThrownBy(() -> SessionStateMachine.of(new DurableJournal(), ResultCodec.UTF8))
+        .hasMessageContaining("implement sessionRows");
     assertThatThrownBy(() -> new SessionStateMachine<>(new DurableJournal(), ResultCodec.UTF8))
         .isInstanceOf(InvalidConfigException.class)
         .hasMessageContaining("applied twice");

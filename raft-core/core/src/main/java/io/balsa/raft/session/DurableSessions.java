@@ -1,0 +1,68 @@
+package io.balsa.raft.session;
+
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.DurableStateMachine.SessionRows;
+import io.balsa.raft.spi.Snapshot;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+
+/** Sessions of a durable state machine. The table is stored in the same atomic write as the effects of the commands. */
+final class DurableSessions<R> extends SessionStateMachine<R>
+    implements DurableStateMachine<SessionResult<R>> {
+  private final DurableStateMachine<R> durable;
+  private final SessionRows rows;
+  private final SessionJournal journal;
+
+  DurableSessions(DurableStateMachine<R> durable, ResultCodec<R> codec, SessionRows rows) {
+    super(durable, codec);
+    this.durable = durable;
+    this.rows = rows;
+    this.journal = new SessionJournal(rows);
+    table = journal.load();
+  }
+
+  /** If the disk is full, all commands already have their results, so the node repeats the call without them. */
+  @Override
+  void applyBatch(List<Entry> commands, EntryId through, Consumer<SessionResult<R>> results) {
+    rows.atomically(
+        () -> {
+          super.applyBatch(commands, through, results);
+          journal.save(table);
+        });
+  }
+
+  @Override
+  public EntryId lastApplied() {
+    return durable.lastApplied();
+  }
+
+  @Override
+  public EntryId flush() {
+    return durable.flush();
+  }
+
+  @Override
+  public Snapshot capture() {
+    return durable.capture();
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    durable.restore(meta, snapshot);
+    table = journal.load();
+  }
+
+  @Override
+  public OptionalLong checksum() {
+    CRC32C crc = new CRC32C();
+    SessionJournal.encode(List.of(table::writeTo)).update(crc);
+    return durable.checksum().stream().map(state -> state ^ (crc.getValue() << 32)).findAny();
+  }
+}

@@ -1,0 +1,145 @@
+package io.balsa.raft.session;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine.SessionRows;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInput;
+import java.io.DataInputStream;
+import java.io.DataOutput;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Stores a session table in the rows of a durable state machine. The first row is the whole table. Each further row lists the
+ * changes of one batch, about 50 bytes and the result per command. When the changes outgrow the table, a new first row replaces
+ * all rows, so the amortized cost of a command doesn't depend on the number of sessions. Not thread-safe.
+ */
+final class SessionJournal {
+  private static final byte OPENED = 1;
+  private static final byte TOUCHED = 2;
+  private static final byte APPLIED = 3;
+  private static final byte REMOVED = 4;
+
+  private static final int CHANGE_BYTES_MIN = 16 << 10;
+
+  /** What each row counts in addition to its size. Limits the number of rows. */
+  private static final int ROW_BYTES = 256;
+
+  private final SessionRows rows;
+  private final List<Writable> changes = new ArrayList<>();
+
+  /** The bytes of changes until the table is written again. */
+  private long remainingBytes;
+
+  interface Writable {
+    void writeTo(DataOutput out) throws IOException;
+  }
+
+  SessionJournal(SessionRows rows) {
+    this.rows = rows;
+  }
+
+  void onOpened(long session, SessionLimits limits) {
+    add(OPENED, session, limits::writeTo);
+  }
+
+  void onTouched(SessionCommand.Header header) {
+    add(
+        TOUCHED,
+        header.session(),
+        out -> {
+          out.writeLong(header.acknowledged());
+          out.writeLong(header.stamp());
+        });
+  }
+
+  void onApplied(long session, long number, CommandOutcome outcome) {
+    add(
+        APPLIED,
+        session,
+        out -> {
+          out.writeLong(number);
+          outcome.writeTo(out);
+        });
+  }
+
+  void onRemoved(long session) {
+    add(REMOVED, session, out -> {});
+  }
+
+  private void add(byte kind, long session, Writable details) {
+    changes.add(
+        out -> {
+          out.writeByte(kind);
+          out.writeLong(session);
+          details.writeTo(out);
+        });
+  }
+
+  /** Stores the changes since the last call. */
+  void save(SessionTable table) {
+    if (changes.isEmpty()) {
+      return;
+    }
+    Bytes row;
+    if (remainingBytes > 0) {
+      row = encode(changes);
+      remainingBytes -= ROW_BYTES + row.size();
+    } else {
+      rows.clear();
+      row = encode(List.of(table::writeTo));
+      remainingBytes = Math.max(CHANGE_BYTES_MIN, row.size());
+    }
+    rows.append(row);
+    changes.clear();
+  }
+
+  static Bytes encode(List<Writable> parts) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      for (Writable part : parts) {
+        part.writeTo(out);
+      }
+    } catch (IOException e) {
+      throw new AssertionError("writing to memory can't fail", e);
+    }
+    return Bytes.wrap(bytes.toByteArray());
+  }
+
+  /** Returns the stored table, which reports its further changes to this journal. */
+  SessionTable load() {
+    SessionTable table = new SessionTable();
+    List<Bytes> stored = rows.read();
+    for (int i = 0; i < stored.size(); i++) {
+      try (var in = new DataInputStream(stored.get(i).readWith(ByteArrayInputStream::new))) {
+        table = i == 0 ? SessionTable.readFrom(in) : table;
+        while (in.available() > 0) {
+          replay(in, table);
+        }
+      } catch (IOException e) {
+        throw new StorageException("can't read the stored sessions: " + e, e);
+      }
+    }
+    var unused = table.takeEnded(); // The stored state already reflects these ends.
+    remainingBytes = 0;
+    table.reportTo(this);
+    return table;
+  }
+
+  private static void replay(DataInput in, SessionTable table) throws IOException {
+    byte kind = in.readByte();
+    long session = in.readLong();
+    switch (kind) {
+      case OPENED -> table.open(session, SessionLimits.readFrom(in));
+      case TOUCHED ->
+          table.keepAlive(new SessionCommand.Header(session, in.readLong(), in.readLong()));
+      case APPLIED -> table.applied(session, in.readLong(), CommandOutcome.readFrom(in));
+      case REMOVED -> table.remove(session);
+      default -> throw new IOException("a newer version of Balsa wrote the change " + kind);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.balsa.raft.session;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.Snapshot;
+import java.io.DataInputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Sessions whose rows are in a list. The state survives every restart; the table survives only through the rows. */
+final class DurableReplica implements DurableStateMachine<String>, DurableStateMachine.SessionRows {
+  private final Journal journal = new Journal();
+  private final List<Bytes> rows = new ArrayList<>();
+  private SessionStateMachine<String> sessions =
+      SessionStateMachine.of(this, SessionStateMachine.ResultCodec.UTF8);
+  private long index;
+  private boolean isFull;
+  long writtenBytes;
+
+  void restart() {
+    sessions = SessionStateMachine.of(this, SessionStateMachine.ResultCodec.UTF8);
+  }
+
+  /** Applies a batch. If the disk is full at first, repeats the call as the node does. */
+  List<SessionResult<String>> run(List<Bytes> commands, boolean isFullAtFirst) {
+    List<Entry> entries = new ArrayList<>();
+    commands.forEach(command -> entries.add(Entry.command(new EntryId(1, ++index), command)));
+    List<SessionResult<String>> results = new ArrayList<>();
+    isFull = isFullAtFirst;
+    try {
+      sessions.applyBatch(entries, lastApplied(), results::add);
+    } catch (StorageException.Retryable e) {
+      isFull = false;
+      sessions.applyBatch(
+          entries.subList(results.size(), entries.size()), lastApplied(), results::add);
+    }
+    return results;
+  }
+
+  Bytes table() {
+    return SessionJournal.encode(List.of(sessions.table::writeTo));
+  }
+
+  @Override
+  public String apply(EntryId id, Bytes command) {
+    return journal.apply(Entry.command(id, command));
+  }
+
+  @Override
+  public EntryId lastApplied() {
+    return new EntryId(1, index);
+  }
+
+  @Override
+  public EntryId flush() {
+    return lastApplied();
+  }
+
+  @Override
+  public Snapshot capture() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public Optional<DurableStateMachine.SessionRows> sessionRows() {
+    return Optional.of(this);
+  }
+
+  @Override
+  public List<Bytes> read() {
+    return rows;
+  }
+
+  @Override
+  public void atomically(Runnable task) {
+    task.run();
+    if (isFull) {
+      throw new StorageException.Retryable("No space left on device");
+    }
+  }
+
+  @Override
+  public void append(Bytes row) {
+    rows.add(row);
+    writtenBytes += row.size();
+  }
+
+  @Override
+  public void clear() {
+    rows.clear();
+  }
+}
