@@ -10,8 +10,8 @@
   </parent>
 
   <artifactId>balsa-storage-rocksdb</artifactId>
-  <name>Balsa: RocksDB log store</name>
-  <description>LogStore on RocksDB.</description>
+  <name>Balsa: RocksDB storage</name>
+  <description>State machines and a LogStore on RocksDB.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>

@@ -218,7 +218,8 @@ final class ArchitectureTest {
             "io.balsa.raft.archive",
             "io.balsa.raft.transport.netty",
             "io.balsa.raft.transport.netty.tls",
-            "io.balsa.raft.storage.rocksdb");
+            "io.balsa.raft.storage.rocksdb",
+            "io.balsa.raft.storage.rocksdb.database");
     assertThat(
             CLASSES.stream()
                 .flatMap(type -> type.getDirectDependenciesFromSelf().stream())

@@ -30,6 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** README.md and the pages in docs quote code that compiles and works. */
 class ReadmeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final String ROCKS =
+      "../../../storage-rocksdb/src/test/java/io/balsa/raft/storage/rocksdb/state/RocksStateSimulationTest.java";
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
   private static final NodeId N3 = NodeId.of("n3");
@@ -47,6 +49,8 @@ class ReadmeTest {
     "order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
     "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
+    "rocks-ledger, " + ROCKS,
+    "rocks-simulation, " + ROCKS,
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
     "priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
     "witness, main/java/io/balsa/examples/readme/MembershipExample.java",

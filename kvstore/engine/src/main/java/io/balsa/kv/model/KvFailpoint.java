@@ -14,9 +14,6 @@ public enum KvFailpoint implements Failpoint {
   COMPACTION_AFTER_BATCH(
       "a batch of compacted history is removed; waiting requests aren't completed yet"),
   COMPACTION_BEFORE_WAKE("a compaction is applied; the background thread isn't woken yet"),
-  RESTORE_BEFORE_ACTIVATE("a received state is complete; the old one is still active"),
-  RESTORE_AFTER_ACTIVATE("a received state is active on disk; readers still use the old one"),
-  CAPTURE_AFTER_CHECKPOINT("a state snapshot is captured; nothing is sent yet"),
   RECLAIM_BEFORE("before database files are rewritten to free space"),
   WATCH_BEFORE_LIVE("before new events are sent to the watches that are up to date"),
   WATCH_BEFORE_HISTORY("before a watch that is behind reads from the history"),

@@ -6,8 +6,7 @@
  * Choose the log on RocksDB for a host with many groups, some much more active than others: it reclaims disk space
  * group by group, whereas the file log keeps every segment from the oldest entry that any group still needs.
  *
- * <p>A state machine with its own RocksDB database can use {@link io.balsa.raft.storage.rocksdb.RocksFailures} and
- * {@link io.balsa.raft.storage.rocksdb.UnreadableRecords} to report damage and full disks as the driver expects.
+ * <p>For state machines on RocksDB, see the packages {@code state} and {@code database}.
  *
  * <p>Depends on {@code spi}, {@code model}, {@code layout} and RocksDB. The host's log writer is the only writer, and
  * any thread can read.

@@ -7,9 +7,9 @@ import org.rocksdb.ColumnFamilyHandle;
 
 /**
  * Assigns rows to the column families of a database: one table has a column family of its own, and all other tables
- * share the default one. Immutable. Must be closed before the database.
+ * share the default one. Immutable.
  */
-final class ColumnFamilies implements AutoCloseable {
+final class ColumnFamilies {
   private static final int TABLES = 256;
 
   private final List<ColumnFamilyHandle> handles;
@@ -72,10 +72,5 @@ final class ColumnFamilies implements AutoCloseable {
     }
     ranges.add(new ColumnRange(of(from), from, toKey));
     return ranges;
-  }
-
-  @Override
-  public void close() {
-    handles.forEach(ColumnFamilyHandle::close);
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.kv.state.store;
 
+import io.balsa.raft.storage.rocksdb.database.RefCount;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

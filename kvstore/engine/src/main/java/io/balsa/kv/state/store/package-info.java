@@ -3,7 +3,7 @@
  *
  * <p>This package doesn't depend on revisions, leases or commands. One thread applies commands and captures snapshots,
  * another removes history, and any thread reads through snapshots. Every native object is protected by a
- * {@link io.balsa.kv.state.store.RefCount}, because freeing such an object during a read would crash the process.
+ * reference count, because freeing such an object during a read would crash the process.
  */
 @NullMarked
 package io.balsa.kv.state.store;

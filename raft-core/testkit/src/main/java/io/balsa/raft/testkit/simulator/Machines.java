@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -78,7 +79,8 @@ final class Machines<S extends StateMachine<?>> implements AutoCloseable {
   }
 
   private S own(S state) {
-    if (state instanceof AutoCloseable closeable) {
+    Object inner = state instanceof SessionStateMachine<?> sessions ? sessions.inner() : state;
+    if (inner instanceof AutoCloseable closeable) {
       resources.push(new Resource(state, closeable));
     }
     return state;

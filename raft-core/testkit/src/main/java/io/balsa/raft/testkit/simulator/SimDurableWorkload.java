@@ -1,7 +1,13 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * The workload of a {@link DurableStateMachine} that keeps its state in a directory. A class can implement both this
@@ -11,9 +17,28 @@ import java.nio.file.Path;
  * that moment. After a power failure, it restarts with the files as they were after its last {@link
  * DurableStateMachine#flush}. Writes during {@code close} never survive. The simulator can't see a missing {@code fsync}.
  *
- * @param <S> the state machine
+ * @param <S> the state machine, which must be durable
  */
-public interface SimDurableWorkload<S extends DurableStateMachine<?>> extends SimWorkload<S> {
+public interface SimDurableWorkload<S extends StateMachine<?>> extends SimWorkload<S> {
+  /**
+   * Returns a workload whose reads compare the whole state.
+   *
+   * @param commands returns a command that contains the unique number; see {@link #command}
+   */
+  static <S extends DurableStateMachine<?>> SimDurableWorkload<S> of(
+      Function<Path, S> opener, BiFunction<SplittableRandom, Long, Bytes> commands) {
+    return new CommandWorkload<>(opener, commands);
+  }
+
+  /** Like {@link #of}, but further clients send the commands in sessions, and repeat them. */
+  static <R> SimDurableWorkload<SessionStateMachine<R>> withSessions(
+      Function<Path, DurableStateMachine<R>> opener,
+      SessionStateMachine.ResultCodec<R> codec,
+      BiFunction<SplittableRandom, Long, Bytes> commands) {
+    return new CommandWorkload.InSessions<>(
+        directory -> SessionStateMachine.of(opener.apply(directory), codec), commands);
+  }
+
   /**
    * Opens the state in the directory. Called at each start of a node, and with an empty directory for each replay of the log.
    *

@@ -1,7 +1,9 @@
 package io.balsa.raft.testkit.simulator;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.StateMachine;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
@@ -44,10 +46,14 @@ public interface SimWorkload<S extends StateMachine<?>> {
 
   /**
    * Returns a value that is equal for equal states, such as a hash of all rows or the results of queries. It must not change
-   * afterwards. By default, returns a checksum of a snapshot. Override this method if equal states can have different
-   * snapshots, as with the checkpoints of a database.
+   * afterwards. By default, returns {@link DurableStateMachine#checksum}, or else a checksum of a snapshot. Override this
+   * method if that can differ for equal states.
    */
   default Object digest(S stateMachine) {
-    return States.checksum(States.capture(stateMachine));
+    OptionalLong checksum =
+        stateMachine instanceof DurableStateMachine<?> durable
+            ? durable.checksum()
+            : OptionalLong.empty();
+    return checksum.isPresent() ? checksum : States.checksum(States.capture(stateMachine));
   }
 }

@@ -1,4 +1,4 @@
-package io.balsa.kv.state.store;
+package io.balsa.raft.storage.rocksdb.database;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
@@ -40,14 +41,16 @@ final class StoreDirectory implements AutoCloseable {
   private static final String ACTIVE_DRAFT = "ACTIVE.tmp";
   private static final Pattern DATABASE =
       Pattern.compile("(db-([1-9][0-9]{0,17}))(?: ([0-9a-f]{8}))?\n?");
-  private static final Pattern LEFTOVER = Pattern.compile("(db|capture)-[0-9]+");
+  private static final Pattern LEFTOVER = Pattern.compile("(db|capture)-[0-9]+([.]tmp)?");
+
+  /** Numbers the captures of the whole process, because a capture may be deleted after its store was opened again. */
+  private static final AtomicLong CAPTURES = new AtomicLong();
 
   private final Disk disk;
   private final Path dir;
   private final Closeable lock;
   private long activeNumber;
   private boolean isNew;
-  private long captures;
 
   private StoreDirectory(Disk disk, Path dir, Closeable lock) {
     this.disk = disk;
@@ -217,8 +220,7 @@ final class StoreDirectory implements AutoCloseable {
 
   /** Returns an unused path for the directory of a captured snapshot. */
   Path nextCapture() {
-    captures++;
-    return dir.resolve("capture-" + captures);
+    return dir.resolve("capture-" + CAPTURES.incrementAndGet());
   }
 
   @Override

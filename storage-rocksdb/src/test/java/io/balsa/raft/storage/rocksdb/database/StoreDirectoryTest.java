@@ -1,4 +1,4 @@
-package io.balsa.kv.state.store;
+package io.balsa.raft.storage.rocksdb.database;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,7 +8,6 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.testkit.disk.RandomCases;
 import io.balsa.raft.testkit.disk.RecoveryWorkload;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,9 +21,19 @@ import org.rocksdb.RocksDB;
 
 /** Recovery of a store directory after crashes and failures. Options: {@code -Dcrash.cases=10000 -Dcrash.seed=1}. */
 final class StoreDirectoryTest {
-  private static final RocksSettings SETTINGS = new RocksSettings(1 << 16, 1 << 20, (byte) 'L', -1);
-
   @TempDir Path dir;
+
+  private ActiveDatabase<Database> open() {
+    RocksDB.loadLibrary();
+    return new ActiveDatabase<>(
+        dir,
+        (path, create) ->
+            new Database(
+                path,
+                create,
+                new DBOptions(),
+                List.of(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY))));
+  }
 
   /** A store that receives two snapshots. Each database contains its number instead of RocksDB's files. */
   private static final class Store extends RecoveryWorkload<Integer> {
@@ -74,21 +83,19 @@ final class StoreDirectoryTest {
 
   @Test
   void databaseWithUnknownColumnFamiliesIsRejected() throws Exception {
-    RocksStore.open(dir, SETTINGS).close();
+    open().close();
     List<ColumnFamilyHandle> columns = new ArrayList<>();
     try (DBOptions options = new DBOptions();
         RocksDB database =
             RocksDB.open(
                 options,
                 dir.resolve("db-1").toString(),
-                List.of(
-                    new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY),
-                    new ColumnFamilyDescriptor("growing".getBytes(StandardCharsets.US_ASCII))),
+                List.of(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY)),
                 columns)) {
       columns.add(database.createColumnFamily(new ColumnFamilyDescriptor(new byte[] {'x'})));
       columns.forEach(ColumnFamilyHandle::close);
     }
-    assertThatThrownBy(() -> RocksStore.open(dir, SETTINGS))
+    assertThatThrownBy(() -> open())
         .isExactlyInstanceOf(StorageException.class)
         .hasMessageEndingWith("db-1 was written by another version of Balsa");
   }
@@ -105,16 +112,16 @@ final class StoreDirectoryTest {
 
   @Test
   void missingDatabaseIsNotRecreated() throws IOException {
-    RocksStore.open(dir, SETTINGS).close();
-    FileTree.delete(dir.resolve("db-1"));
-    assertThatThrownBy(() -> RocksStore.open(dir, SETTINGS)).isInstanceOf(StorageException.class);
+    open().close();
+    Disk.ofSystem().deleteAll(dir.resolve("db-1"));
+    assertThatThrownBy(() -> open()).isInstanceOf(StorageException.class);
   }
 
   @Test
   void storeIsRecreatedAfterCrashBeforeFirstDatabase() {
     StoreDirectory.open(dir).close();
     assertThat(Files.exists(dir.resolve("db-1"))).isFalse();
-    RocksStore.open(dir, SETTINGS).close();
+    open().close();
     assertThat(Files.exists(dir.resolve("NEW"))).isFalse();
   }
 }

@@ -1,0 +1,232 @@
+package io.balsa.raft.storage.rocksdb.database;
+
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.storage.rocksdb.RocksFailures;
+import io.balsa.raft.storage.rocksdb.UnreadableRecords;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.rocksdb.AbstractWriteBatch;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.ColumnFamilyDescriptor;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.DBOptions;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteBatchWithIndex;
+import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An open RocksDB database, which is freed when the last reference is released. Each reader and each running call must hold a
+ * reference, because a call of a freed database crashes the process. Thread-safe.
+ *
+ * <p>RocksDB's write-ahead log is disabled, because the Raft log already serves that purpose. RocksDB flushes all column families
+ * atomically and in the order of the writes. After a crash, the database therefore contains a prefix of the write batches.
+ */
+public class Database {
+  private static final Logger LOG = LoggerFactory.getLogger(Database.class);
+
+  private final RefCount refs = new RefCount();
+  private final CountDownLatch freed = new CountDownLatch(1);
+  private final List<Runnable> afterFree = new CopyOnWriteArrayList<>();
+  private final Path path;
+  private final DBOptions options;
+  private final List<ColumnFamilyDescriptor> families;
+  private final List<ColumnFamilyHandle> handles = new ArrayList<>();
+  private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
+  private final FileStore disk;
+  private final RocksDB db;
+
+  /**
+   * Opens a database with one reference. Takes ownership of all options, also if it fails.
+   *
+   * @param create whether to create a missing database
+   * @throws StorageException if the database is locked, missing or damaged
+   */
+  public Database(
+      Path path, boolean create, DBOptions options, List<ColumnFamilyDescriptor> families) {
+    this.path = path;
+    this.families = families;
+    this.options =
+        options
+            .setCreateIfMissing(create)
+            .setCreateMissingColumnFamilies(create)
+            .setAtomicFlush(true)
+            .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+            .setKeepLogFileNum(2);
+    try {
+      UnreadableRecords.refuse(path);
+      this.disk = fileStoreOf(path.toAbsolutePath().resolveSibling("")); // `path` may not exist yet
+      this.db = RocksDB.open(options, path.toString(), families, handles);
+    } catch (RocksDBException e) {
+      closeOptions();
+      throw openFailed(path, e);
+    } catch (RuntimeException e) {
+      closeOptions();
+      throw e;
+    }
+  }
+
+  private static FileStore fileStoreOf(Path directory) {
+    try {
+      return Files.getFileStore(directory);
+    } catch (IOException e) {
+      throw new StorageException("can't determine the file system of " + directory + ": " + e, e);
+    }
+  }
+
+  private static StorageException openFailed(Path path, RocksDBException e) {
+    if (String.valueOf(e.getMessage()).contains("Column families not opened")) {
+      return new StorageException(
+          "the database in " + path + " was written by another version of Balsa", e);
+    }
+    return RocksFailures.ofRepeatable("can't open the database in " + path, e);
+  }
+
+  /** Adds a reference. Returns false if the database is already freed or being freed. */
+  public final boolean tryRetain() {
+    return refs.tryRetain();
+  }
+
+  /** Removes a reference, and frees the database if no reference remains. */
+  public final void release() {
+    if (refs.release()) {
+      free();
+    }
+  }
+
+  private void free() {
+    handles.forEach(ColumnFamilyHandle::close);
+    try {
+      db.closeE();
+    } catch (RocksDBException e) {
+      LOG.warn(
+          "can't close the database in {}; unflushed changes will be replayed from the Raft log at"
+              + " the next start",
+          path,
+          e);
+    }
+    closeOptions();
+    afterFree.forEach(Runnable::run);
+    freed.countDown();
+  }
+
+  /** Adds a task for the thread that releases the last reference. The caller must hold a reference. */
+  public final void whenFreed(Runnable task) {
+    afterFree.add(task);
+  }
+
+  private void closeOptions() {
+    writeOptions.close();
+    families.forEach(family -> family.getOptions().close());
+    options.close();
+  }
+
+  /** Called before {@link ActiveDatabase#close} waits for the last reference. By default, does nothing. */
+  protected void cancelLongCalls() {}
+
+  /** Waits for the last reference to be released. Returns false on timeout. */
+  boolean awaitFreed(long timeout, TimeUnit unit) {
+    try {
+      return freed.await(timeout, unit);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  public final Path path() {
+    return path;
+  }
+
+  /** The native database. */
+  public final RocksDB db() {
+    return db;
+  }
+
+  /** Returns the column family at this position of the constructor's list. */
+  public final ColumnFamilyHandle column(int position) {
+    return handles.get(position);
+  }
+
+  /**
+   * Writes atomically.
+   *
+   * @throws StorageException.Retryable if an earlier flush has failed because the disk was full. RocksDB accepts writes
+   *     again within a few seconds after disk space has become available
+   */
+  public final void write(AbstractWriteBatch batch) {
+    try {
+      if (batch instanceof WriteBatchWithIndex indexed) {
+        db.write(writeOptions, indexed);
+      } else {
+        db.write(writeOptions, (WriteBatch) batch);
+      }
+    } catch (RocksDBException e) {
+      // After a failed flush, RocksDB rejects writes before it changes anything.
+      throw RocksFailures.ofRepeatable("can't write to " + path, e);
+    }
+  }
+
+  /**
+   * Makes all completed writes durable.
+   *
+   * @throws StorageException.Retryable if the disk is full; the memtables are then unchanged
+   */
+  public void flush() {
+    ensureSpaceForFlush();
+    try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+      db.flush(flushOptions, handles);
+    } catch (RocksDBException e) {
+      throw RocksFailures.ofRepeatable("can't flush " + path, e);
+    }
+  }
+
+  /**
+   * Throws an exception if the disk has no room for the memtables. The flush isn't attempted, because RocksDB rejects
+   * all writes after a failed flush, and deletes must remain possible on a full disk.
+   */
+  private void ensureSpaceForFlush() {
+    long neededBytes = property("rocksdb.cur-size-all-mem-tables");
+    long usableBytes;
+    try {
+      usableBytes = disk.getTotalSpace() > 0 ? disk.getUsableSpace() : Long.MAX_VALUE;
+    } catch (IOException e) {
+      return; // The flush itself reports the error if it persists.
+    }
+    if (usableBytes < neededBytes) {
+      throw new StorageException.Retryable(
+          String.format(
+              "can't flush %s: No space left on device (%d bytes are free, %d are needed)",
+              path, usableBytes, neededBytes));
+    }
+  }
+
+  void checkpoint(Path target) {
+    try (Checkpoint checkpoint = Checkpoint.create(db)) {
+      checkpoint.createCheckpoint(target.toString());
+    } catch (RocksDBException e) {
+      throw RocksFailures.ofRepeatable("can't create a checkpoint of " + path, e);
+    }
+  }
+
+  /** Returns the sum of a numeric property of all column families. */
+  public final long property(String name) {
+    try {
+      return db.getAggregatedLongProperty(name);
+    } catch (RocksDBException e) {
+      throw RocksFailures.of("can't read a property of " + path, e);
+    }
+  }
+}

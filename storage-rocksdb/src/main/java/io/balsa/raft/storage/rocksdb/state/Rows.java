@@ -1,0 +1,201 @@
+package io.balsa.raft.storage.rocksdb.state;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.storage.rocksdb.RocksFailures;
+import io.balsa.raft.storage.rocksdb.database.Database;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+import org.rocksdb.WriteBatchWithIndex;
+
+/** Reads a database, and collects the changes for its next atomic write. Not thread-safe. */
+final class Rows implements Batch, AutoCloseable {
+  /*
+   *   0 | key        a row of the application
+   *   1 | position   a row of the sessions
+   *   2              the term and the index of the last applied entry
+   *
+   * Every file contains the last row. If it came first, files of ascending keys would overlap all older files.
+   */
+  static final byte APPLICATION = 0;
+  static final byte SESSIONS = 1;
+  private static final byte APPLIED = 2;
+
+  /** A memtable's overhead per row. */
+  private static final int ROW_BYTES = 32;
+
+  private final Database database;
+  private final ReadOptions options = new ReadOptions();
+  private final WriteBatchWithIndex changes = new WriteBatchWithIndex(true);
+  private org.rocksdb.@Nullable Snapshot snapshot;
+  private @Nullable Entry entry;
+  private long bytes;
+
+  /** Set at a command's first write, because a rollback takes time in proportion to the whole batch. */
+  private boolean hasSavePoint;
+
+  private interface NativeCall {
+    void run() throws RocksDBException;
+  }
+
+  /** Takes ownership of the caller's reference to the database. */
+  Rows(Database database) {
+    this.database = database;
+  }
+
+  /** Hides later writes of other threads. */
+  void freeze() {
+    snapshot = database.db().getSnapshot();
+    options.setSnapshot(snapshot);
+  }
+
+  /** Every access to a row begins here, so that no call reaches a freed native object. */
+  private byte[] key(byte table, Bytes key) {
+    if (!changes.isOwningHandle()) {
+      throw new IllegalStateException("a View or Batch is valid only in the call that receives it");
+    }
+    byte[] row = new byte[1 + key.size()];
+    row[0] = table;
+    key.copyTo(row, 1);
+    return row;
+  }
+
+  @Override
+  public Optional<Bytes> get(Bytes key) {
+    return get(APPLICATION, key);
+  }
+
+  Optional<Bytes> get(byte table, Bytes key) {
+    try {
+      return Optional.ofNullable(changes.getFromBatchAndDB(database.db(), options, key(table, key)))
+          .map(Bytes::wrap);
+    } catch (RocksDBException e) {
+      throw failure(e);
+    }
+  }
+
+  @Override
+  public NavigableMap<Bytes, Bytes> scan(Bytes prefix, Bytes fromKey, int rowsMax) {
+    return scan(APPLICATION, prefix, fromKey, rowsMax);
+  }
+
+  NavigableMap<Bytes, Bytes> scan(byte table, Bytes prefix, Bytes fromKey, int rowsMax) {
+    NavigableMap<Bytes, Bytes> found = new TreeMap<>();
+    try (Slice end = new Slice(prefixEnd(key(table, prefix)));
+        ReadOptions bounded = new ReadOptions(options).setIterateUpperBound(end);
+        RocksIterator rows =
+            changes.newIteratorWithBase(
+                database.column(0), database.db().newIterator(bounded), bounded)) {
+      rows.seek(key(table, fromKey.compareTo(prefix) > 0 ? fromKey : prefix));
+      for (; rows.isValid() && found.size() < rowsMax; rows.next()) {
+        found.put(Bytes.wrap(rows.key()).slice(1), Bytes.wrap(rows.value()));
+      }
+      run(rows::status);
+    }
+    return found;
+  }
+
+  /** Returns the lowest key after all keys with this prefix, whose first byte is a table. */
+  private static byte[] prefixEnd(byte[] prefix) {
+    int last = prefix.length - 1;
+    while (prefix[last] == (byte) 0xff) {
+      last--;
+    }
+    prefix[last]++;
+    return Arrays.copyOf(prefix, last + 1);
+  }
+
+  @Override
+  public void put(Bytes key, Bytes value) {
+    set(APPLICATION, key, value.toByteArray());
+  }
+
+  @Override
+  public void delete(Bytes key) {
+    set(APPLICATION, key, null);
+  }
+
+  /** @param value null to delete the row */
+  void set(byte table, Bytes key, byte @Nullable [] value) {
+    byte[] row = key(table, key);
+    if (entry != null && !hasSavePoint) {
+      changes.setSavePoint();
+      hasSavePoint = true;
+    }
+    bytes += ROW_BYTES + row.length + (value == null ? 0 : value.length);
+    run(value == null ? () -> changes.delete(row) : () -> changes.put(row, value));
+  }
+
+  @Override
+  public Entry entry() {
+    if (entry == null) {
+      throw new IllegalStateException("only a command has an entry");
+    }
+    return entry;
+  }
+
+  /** Runs a command, and reverts its writes if it throws an exception. */
+  <R> R apply(Entry command, BiFunction<Batch, Bytes, R> function) {
+    entry = command;
+    hasSavePoint = false;
+    try {
+      return function.apply(this, command.payload());
+    } catch (RuntimeException e) {
+      if (hasSavePoint) {
+        run(changes::rollbackToSavePoint);
+      }
+      throw e;
+    } finally {
+      entry = null;
+    }
+  }
+
+  EntryId lastApplied() {
+    return get(APPLIED, Bytes.EMPTY)
+        .map(id -> new EntryId(id.getLong(0), id.getLong(8)))
+        .orElse(EntryId.ZERO);
+  }
+
+  /** Writes all changes together with the last applied entry. Returns about how many bytes the memtable has grown. */
+  long write(EntryId last) {
+    set(
+        APPLIED,
+        Bytes.EMPTY,
+        ByteBuffer.allocate(16).putLong(last.term()).putLong(last.index()).array());
+    database.write(changes);
+    return bytes;
+  }
+
+  private void run(NativeCall call) {
+    try {
+      call.run();
+    } catch (RocksDBException e) {
+      throw failure(e);
+    }
+  }
+
+  private StorageException failure(RocksDBException e) {
+    return RocksFailures.of("can't access " + database.path(), e);
+  }
+
+  @Override
+  public void close() {
+    changes.close();
+    options.close();
+    if (snapshot != null) {
+      database.db().releaseSnapshot(snapshot);
+    }
+    database.release();
+  }
+}

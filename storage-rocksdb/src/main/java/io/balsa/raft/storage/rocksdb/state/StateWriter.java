@@ -1,0 +1,102 @@
+package io.balsa.raft.storage.rocksdb.state;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine.SessionRows;
+import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
+import io.balsa.raft.storage.rocksdb.database.Database;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Combines consecutive commands, their sessions and the applied index into one write. Holds its lock while commands run. */
+final class StateWriter implements SessionRows {
+  private final ActiveDatabase<Database> database;
+  private final RocksMemory memory;
+
+  /** The changes that aren't written yet. On a full disk, they wait here for the repeated call. */
+  private @Nullable Rows pending;
+
+  private EntryId applied = EntryId.ZERO;
+  private boolean isCollecting;
+  private int sessionRows;
+
+  StateWriter(ActiveDatabase<Database> database, RocksMemory memory) {
+    this.database = database;
+    this.memory = memory;
+  }
+
+  synchronized void applyThrough(EntryId through, Consumer<Rows> commands) {
+    applied = through;
+    if (isCollecting) {
+      commands.accept(rows());
+    } else {
+      atomically(() -> commands.accept(rows()));
+    }
+  }
+
+  @Override
+  public synchronized void atomically(Runnable task) {
+    pending = pending == null ? new Rows(database.retain()) : pending;
+    isCollecting = true;
+    long bytes;
+    try {
+      task.run();
+      bytes = rows().write(applied);
+    } catch (StorageException.Retryable e) {
+      throw e;
+    } catch (RuntimeException e) {
+      discard();
+      throw e;
+    } finally {
+      isCollecting = false;
+    }
+    discard();
+    memory.onWritten(bytes);
+  }
+
+  Rows rows() {
+    return Objects.requireNonNull(pending, "no entry is being applied");
+  }
+
+  synchronized void checkIdle() {
+    if (pending != null) {
+      throw new IllegalStateException("a write is unfinished: open the state machine again");
+    }
+  }
+
+  @Override
+  public List<Bytes> read() {
+    try (Rows stored = new Rows(database.retain())) {
+      var all = stored.scan(Rows.SESSIONS, Bytes.EMPTY, Bytes.EMPTY, Integer.MAX_VALUE);
+      sessionRows = all.size();
+      return List.copyOf(all.values());
+    }
+  }
+
+  @Override
+  public void append(Bytes row) {
+    rows().set(Rows.SESSIONS, Bytes.ofLong(sessionRows++), row.toByteArray());
+  }
+
+  @Override
+  public void clear() {
+    while (sessionRows > 0) {
+      rows().set(Rows.SESSIONS, Bytes.ofLong(--sessionRows), null);
+    }
+  }
+
+  private void discard() {
+    if (pending != null) {
+      pending.close();
+      pending = null;
+    }
+  }
+
+  synchronized void close() {
+    discard();
+    database.close();
+  }
+}

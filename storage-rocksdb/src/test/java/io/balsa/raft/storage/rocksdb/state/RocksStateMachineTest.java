@@ -1,0 +1,268 @@
+package io.balsa.raft.storage.rocksdb.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+@Timeout(60)
+@Execution(ExecutionMode.CONCURRENT)
+final class RocksStateMachineTest {
+  private static final Bytes A = Bytes.utf8("a");
+  private static final Bytes B = Bytes.utf8("b");
+
+  @TempDir Path dir;
+
+  /** A command is the number of a script. */
+  private static final class Scripted extends RocksStateMachine<String>
+      implements StateMachine.Results<String> {
+    final List<Consumer<Batch>> scripts = new ArrayList<>();
+    final List<String> results = new ArrayList<>();
+
+    Scripted(Path directory) {
+      super(directory);
+    }
+
+    Scripted(Path directory, RocksMemory memory) {
+      super(directory, memory);
+    }
+
+    Scripted then(Consumer<Batch> script) {
+      scripts.add(script);
+      return this;
+    }
+
+    /** Applies the scripts without a result in one batch, as the node does. */
+    void run() {
+      List<Entry> commands = new ArrayList<>();
+      for (int i = results.size(); i < scripts.size(); i++) {
+        commands.add(Entry.command(new EntryId(1, i + 1), Bytes.ofLong(i)));
+      }
+      applyAll(commands, new EntryId(1, scripts.size()), this);
+    }
+
+    @Override
+    protected String apply(Batch db, Bytes command) {
+      scripts.get((int) command.getLong(0)).accept(db);
+      return "ok";
+    }
+
+    @Override
+    public void add(String result) {
+      results.add(result);
+    }
+
+    @Override
+    public void refuse(String reason) {
+      results.add(reason);
+    }
+
+    Map<Bytes, Bytes> rows() {
+      return read(db -> all(db, Bytes.EMPTY));
+    }
+  }
+
+  private static Map<Bytes, Bytes> all(View db, Bytes prefix) {
+    Map<Bytes, Bytes> rows = new TreeMap<>();
+    db.forEach(prefix, (key, value) -> assertThat(rows.put(key, value)).isNull());
+    return rows;
+  }
+
+  @Test
+  void commandsSeeEarlierWritesExceptRefusedOnes() {
+    SplittableRandom random = new SplittableRandom(1);
+    Map<Bytes, Bytes> model = new TreeMap<>();
+    try (Scripted machine = new Scripted(dir)) {
+      for (int i = 0; i < 500; i++) {
+        machine.then(db -> changeAndCompare(db, model, random));
+        if (random.nextInt(20) == 0) {
+          machine.run();
+        }
+      }
+      machine.run();
+    }
+    try (Scripted machine = new Scripted(dir)) {
+      assertThat(machine.rows()).hasSizeGreaterThan(32).isEqualTo(model);
+      assertThat(machine.lastApplied()).isEqualTo(new EntryId(1, 500));
+    }
+  }
+
+  private static void changeAndCompare(Batch db, Map<Bytes, Bytes> model, SplittableRandom random) {
+    Map<Bytes, Bytes> changed = new TreeMap<>(model);
+    for (int i = random.nextInt(4); i > 0; i--) {
+      Bytes key = bytes(random);
+      if (random.nextInt(3) == 0) {
+        db.delete(key);
+        changed.remove(key);
+      } else {
+        Bytes value = bytes(random);
+        db.put(key, value);
+        changed.put(key, value);
+      }
+    }
+    Bytes prefix = bytes(random);
+    Map<Bytes, Bytes> expected = new TreeMap<>(changed);
+    expected.keySet().removeIf(key -> !key.startsWith(prefix));
+    assertThat(all(db, prefix)).isEqualTo(expected);
+    assertThat(db.get(prefix)).isEqualTo(Optional.ofNullable(changed.get(prefix)));
+    if (random.nextInt(3) == 0) {
+      throw new StateMachine.CommandRefusedException("no");
+    }
+    model.clear();
+    model.putAll(changed);
+  }
+
+  private static Bytes bytes(SplittableRandom random) {
+    byte[] bytes = new byte[random.nextInt(5)];
+    for (int i = 0; i < bytes.length; i++) {
+      bytes[i] = (byte) random.nextInt(-1, 2);
+    }
+    return Bytes.wrap(bytes);
+  }
+
+  @Test
+  void shortCommandIsRefusedAndFailedBatchLeavesNothing() {
+    try (Scripted machine = new Scripted(dir)) {
+      machine.then(db -> db.put(A, db.entry().payload().slice(9))).run();
+      assertThat(machine.results.get(0)).contains("too short");
+      machine.then(db -> db.put(A, A)).then(db -> machine.rows());
+      assertThatThrownBy(machine::run).hasMessageContaining("use the Batch");
+      assertThat(machine.rows()).isEmpty();
+      assertThat(machine.flush().index()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void useOfFreedDatabaseIsAnException() {
+    Scripted machine = new Scripted(dir);
+    View escaped = machine.read(db -> db);
+    machine.close();
+    assertThatThrownBy(() -> escaped.get(A)).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> escaped.scan(A, A, 1)).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(machine::run).isInstanceOf(NodeStoppedException.class);
+  }
+
+  @Test
+  void restoreIsAtomicAndReadersKeepTheirState() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (Scripted leader = new Scripted(dir.resolve("leader"))) {
+      leader.then(db -> db.put(A, A)).run();
+      try (Snapshot snapshot = leader.capture()) {
+        leader.then(db -> db.delete(A)).run();
+        snapshot.writeTo(new DataOutputStream(bytes));
+      }
+    }
+    try (Scripted follower = new Scripted(dir)) {
+      follower.then(db -> db.put(B, B)).run();
+      assertThatThrownBy(
+              () -> restore(follower, Arrays.copyOf(bytes.toByteArray(), bytes.size() - 1)))
+          .isInstanceOf(UncheckedIOException.class);
+      assertThat(dir.resolve("db-2")).doesNotExist();
+      Map<Bytes, Bytes> seen =
+          follower.read(
+              view -> {
+                follower.then(db -> db.put(B, A)).run();
+                restore(follower, bytes.toByteArray());
+                return all(view, Bytes.EMPTY);
+              });
+      assertThat(seen).isEqualTo(Map.of(B, B));
+      assertThat(follower.rows()).isEqualTo(Map.of(A, A));
+      assertThat(follower.flush()).isEqualTo(new EntryId(2, 7));
+      assertThat(dir.resolve("db-1")).doesNotExist();
+    }
+  }
+
+  private static void restore(Scripted machine, byte[] snapshot) {
+    try {
+      machine.restore(
+          new SnapshotMeta(new EntryId(2, 7), SnapshotMeta.NONE.membership()),
+          new DataInputStream(new ByteArrayInputStream(snapshot)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void idleGroupsGiveUpTheirMemory() {
+    RocksMemory memory = new RocksMemory(4 << 20);
+    Bytes value = Bytes.wrap(new byte[50_000]);
+    List<Scripted> groups = new ArrayList<>();
+    try {
+      for (int group = 0; group < 6; group++) {
+        groups.add(new Scripted(dir.resolve("g" + group), memory));
+        for (int i = 0; i < 20; i++) {
+          groups.get(group).then(db -> db.put(A, value)).run();
+          assertThat(memory.usedBytes()).isBetween(50_000L, 3L << 20);
+        }
+      }
+    } finally {
+      groups.forEach(Scripted::close);
+    }
+  }
+
+  /** The next files of the database are links to {@code /dev/full}. */
+  @Test
+  void batchWaitsForDiskSpaceAndIsAppliedOnce() throws IOException {
+    Path full = Path.of("/dev/full");
+    assumeTrue(Files.isWritable(full), "needs Linux's /dev/full");
+    try (Scripted machine = new Scripted(dir)) {
+      List<Path> links = new ArrayList<>();
+      for (int i = 1; i < 100; i++) {
+        links.add(Files.createSymbolicLink(dir.resolve("db-1/%06d.sst".formatted(i)), full));
+      }
+      machine.then(db -> db.put(A, A)).run();
+      assertThatThrownBy(machine::flush).isInstanceOf(StorageException.Retryable.class);
+      machine.then(db -> db.put(B, B));
+      assertThatThrownBy(machine::run).isInstanceOf(StorageException.Retryable.class);
+      assertThat(machine.rows()).containsOnlyKeys(A);
+      for (Path link : links) {
+        Files.deleteIfExists(link);
+      }
+      while (!tryRun(machine)) { // RocksDB checks the disk every 5 s.
+        LockSupport.parkNanos(10_000_000);
+      }
+      assertThat(machine.rows()).containsOnlyKeys(A, B);
+      assertThat(machine.results).hasSize(2);
+      assertThat(machine.flush().index()).isEqualTo(2);
+    }
+  }
+
+  private static boolean tryRun(Scripted machine) {
+    try {
+      machine.run();
+      return true;
+    } catch (StorageException.Retryable e) {
+      return false;
+    }
+  }
+}
