@@ -13,6 +13,7 @@ import java.util.SortedSet;
 /**
  * A snapshot of a node's state, for operators.
  *
+ * @param lastTerm the term of the entry {@code lastIndex}
  * @param persistedIndex the last entry that is durable on this node
  * @param queuedBytes the size of the requests and messages that wait for the event loop, which all groups of a host share
  * @param cachedBytes the size of the log entries that all groups of the host keep in memory
@@ -33,6 +34,7 @@ public record NodeStatus(
     Optional<NodeId> leader,
     long firstIndex,
     long lastIndex,
+    long lastTerm,
     long persistedIndex,
     long commitIndex,
     long appliedIndex,

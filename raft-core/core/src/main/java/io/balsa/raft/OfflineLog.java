@@ -1,6 +1,6 @@
 package io.balsa.raft;
 
-import io.balsa.raft.driver.GroupRecovery;
+import io.balsa.raft.driver.StoredGroups;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -9,7 +9,6 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
-import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
@@ -82,32 +81,7 @@ public final class OfflineLog {
       NodeId self,
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
-    RestoredState restored = log.open(group);
-    if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
-      throw new StorageException(
-          group + ": the log is empty and can't be recovered. Nothing was written");
-    }
-    GroupRecovery recovery =
-        GroupRecovery.plan(group, restored, snapshots.latest(group), lastApplied, Membership.NONE);
-    recovery.write().ifPresent(batch -> log.persist(List.of(batch)));
-    RestoredState recovered = recovery.log();
-    long term = recovered.hardState().term() + 1;
-    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
-    long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
-    Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
-    Membership soleVoter =
-        Membership.ofVoters(List.of(self))
-            .withEndpoints(old.endpoints())
-            .withVersions(old.versions())
-            .withData(data.apply(old));
-    log.persist(
-        List.of(
-            new PersistBatch(
-                group,
-                1,
-                Optional.of(new HardState(term, Optional.of(self))),
-                Optional.empty(),
-                List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
-    return new MembershipEntry(id, soleVoter);
+    return StoredGroups.makeOnlyVoter(
+        log, batch -> log.persist(List.of(batch)), snapshots, group, self, lastApplied, data);
   }
 }

@@ -4,6 +4,7 @@ import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
 import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
@@ -17,6 +18,7 @@ import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftHost implements AutoCloseable {
   private final HostDriver driver;
+  private final RaftRuntime runtime;
 
-  private RaftHost(HostDriver driver) {
+  private RaftHost(RaftRuntime runtime, HostDriver driver) {
+    this.runtime = runtime;
     this.driver = driver;
   }
 
@@ -117,6 +121,20 @@ public final class RaftHost implements AutoCloseable {
     driver.deleteGroup(group);
   }
 
+  /**
+   * Like {@link OfflineLog#makeOnlyVoter}, and as unsafe, for a closed group while the other groups continue. Blocks.
+   *
+   * @throws IllegalArgumentException if the group is open
+   */
+  public void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
+    driver.makeOnlyVoter(group, lastApplied);
+  }
+
+  /** See {@link RaftNode#runtime}. */
+  public RaftRuntime runtime() {
+    return runtime;
+  }
+
   HostDriver driver() {
     return driver;
   }
@@ -202,6 +220,7 @@ public final class RaftHost implements AutoCloseable {
 
     private RaftHost start(RaftRuntime on, Runnable onEnd) {
       return new RaftHost(
+          on,
           HostDriver.start(
               self,
               config,

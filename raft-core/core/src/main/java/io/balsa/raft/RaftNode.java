@@ -499,6 +499,7 @@ public final class RaftNode<R> implements AutoCloseable {
         status.leader(),
         status.firstIndex(),
         status.last().index(),
+        status.last().term(),
         status.persistedIndex(),
         status.commitIndex(),
         driver.appliedIndex(),

@@ -1,16 +1,17 @@
 package io.balsa.examples.readme;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.client.ClientService;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.AdminServer;
 import io.balsa.raft.recipes.Caller;
 import io.balsa.raft.recipes.LeaderTask;
 import io.balsa.raft.recipes.Query;
 import io.balsa.raft.recipes.ReplicatedObject;
 import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.recipes.Savable;
+import io.balsa.raft.server.AdminService;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.transport.netty.NettyTransport;
 import java.net.InetSocketAddress;
@@ -203,8 +204,8 @@ public final class JobQueueExample {
   }
 
   /**
-   * Starts a node. The arguments are its id, its address, the first members, a directory, and a port for operators, for
-   * example {@code n1 10.0.0.1:2380 n1=10.0.0.1:2380,n2=10.0.0.2:2380,n3=10.0.0.3:2380 /var/lib/jobs 8080}.
+   * Starts a node. The arguments are its id, its address, the first members, and a directory, for
+   * example {@code n1 10.0.0.1:2380 n1=10.0.0.1:2380,n2=10.0.0.2:2380,n3=10.0.0.3:2380 /var/lib/jobs}.
    */
   public static void main(String[] args) {
     Map<NodeId, InetSocketAddress> firstMembers = NettyTransport.parseAddresses(args[2]);
@@ -212,13 +213,9 @@ public final class JobQueueExample {
         new JobNode(
             NodeId.of(args[0]), args[1], firstMembers, Path.of(args[3]), System.out::println);
     jobs.node.bindToProcess(); // The process ends with the node, and closes it first.
-    try {
-      // Start your own API first, so that it is available when the admin server reports "ready".
-      AdminServer.start(jobs.node, Integer.parseInt(args[4]));
-    } catch (RuntimeException e) { // for example because the port is in use
-      jobs.node.close(); // otherwise, the process would continue without this server
-      throw e;
-    }
+    // Without TLS, everyone who reaches the node's port can administer it.
+    ClientService.on(jobs.node.transport())
+        .administration(AdminService.of(jobs.node, certificate -> true));
   }
 
   // example:end

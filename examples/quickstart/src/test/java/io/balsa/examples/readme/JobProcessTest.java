@@ -1,15 +1,15 @@
 package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.transport.netty.NettyDialer;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +23,7 @@ class JobProcessTest {
 
   @TempDir private Path dir;
 
-  private Process start(String id, int port, int first, int adminPort) throws IOException {
+  private Process start(String id, int port, int first) throws IOException {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:+UseSerialGC",
@@ -34,48 +34,32 @@ class JobProcessTest {
             id,
             "127.0.0.1:" + port,
             "n1=127.0.0.1:" + first,
-            dir.resolve(id).toString(),
-            String.valueOf(adminPort))
+            dir.resolve(id).toString())
         .redirectErrorStream(true)
         .redirectOutput(dir.resolve(id + ".log").toFile())
         .start();
   }
 
-  private static int send(int port, String method, String path, String body)
-      throws InterruptedException {
-    URI uri = URI.create("http://localhost:" + port + path);
-    HttpRequest request =
-        HttpRequest.newBuilder(uri).method(method, BodyPublishers.ofString(body)).build();
-    try {
-      return HttpClient.newHttpClient().send(request, BodyHandlers.discarding()).statusCode();
-    } catch (IOException e) {
-      return 0;
-    }
-  }
-
-  private static void awaitReady(Process process, int adminPort) throws InterruptedException {
-    while (send(adminPort, "GET", "/ready", "") != 200) {
-      assertThat(process.isAlive()).isTrue();
-    }
-  }
-
   @Test
   void processEndsWithItsNode() throws IOException, InterruptedException {
-    List<Integer> ports = FreePorts.take(4);
+    List<Integer> ports = FreePorts.take(2);
     int first = ports.get(0);
-    Process one = start("n1", first, first, ports.get(1));
-    Process two = start("n2", ports.get(2), first, ports.get(3));
-    try {
-      awaitReady(one, ports.get(1));
-      assertThat(send(ports.get(1), "PUT", "/members/n2", "127.0.0.1:" + ports.get(2)))
-          .isEqualTo(200);
-      awaitReady(two, ports.get(3));
+    Process one = start("n1", first, first);
+    Process two = start("n2", ports.get(1), first);
+    try (RaftClient client =
+        RaftClient.builder(NettyDialer.plaintext(), "127.0.0.1:" + first)
+            .timeout(Duration.ofMinutes(2))
+            .connect()) {
+      RaftAdmin admin = RaftAdmin.of(client);
+      assertThatThrownBy(() -> admin.execute(List.of("remove", "0", "n1")))
+          .hasMessageContaining("at least one voter");
 
-      assertThat(send(ports.get(3), "DELETE", "/members/n2", "")).isEqualTo(200);
+      admin.execute(List.of("add", "0", "127.0.0.1:" + ports.get(1)));
+      admin.execute(List.of("ready", "127.0.0.1:" + ports.get(1)));
+      assertThat(admin.execute(List.of("status"))).contains("n2 at", "voters=[n1, n2]");
+
+      admin.execute(List.of("remove", "0", "n2"));
       assertThat(two.waitFor()).isZero();
-
-      Process noAdminPort = start("n3", ports.get(2), first, ports.get(1));
-      assertThat(noAdminPort.waitFor()).isEqualTo(1);
 
       one.destroy();
       assertThat(one.waitFor()).isEqualTo(TERMINATED);

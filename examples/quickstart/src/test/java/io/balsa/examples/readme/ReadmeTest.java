@@ -52,6 +52,10 @@ class ReadmeTest {
     "rocks-ledger, " + ROCKS,
     "rocks-simulation, " + ROCKS,
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
+    "shard, main/java/io/balsa/examples/shards/ShardedStore.java",
+    "shard-server, main/java/io/balsa/examples/shards/ShardedStore.java",
+    "shard-client, main/java/io/balsa/examples/shards/ShardedStore.java",
+    "shard-simulation, test/java/io/balsa/examples/shards/ShardedStoreTest.java",
     "priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
     "witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
@@ -84,6 +88,7 @@ class ReadmeTest {
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
     "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
+    "shard shard-server shard-client, main/java/io/balsa/examples/shards/ShardedStore.java",
     "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })

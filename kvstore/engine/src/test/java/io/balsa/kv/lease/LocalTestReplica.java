@@ -165,6 +165,7 @@ public final class LocalTestReplica implements Replica {
         leader(),
         1,
         last,
+        log.term,
         last,
         last,
         last,

@@ -3,6 +3,7 @@ package io.balsa.raft.driver;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.ProposeRejected;
 import io.balsa.raft.message.Message.ProposeRequest;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
@@ -213,6 +214,15 @@ public final class HostDriver implements AutoCloseable {
       }
     }
     log.info("{}: deleted its replica of {}", context.self(), group);
+  }
+
+  /** See {@link io.balsa.raft.RaftHost#makeOnlyVoter}. */
+  public void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
+    checkNotOwnThread();
+    synchronized (openLock) {
+      checkClosed(group);
+      storedGroups.makeOnlyVoter(group, lastApplied);
+    }
   }
 
   private void checkClosed(GroupId group) {

@@ -1,19 +1,29 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipEntry;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
+import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.SnapshotStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
- * Lists and deletes the replicas in a host's stores. Any thread may list them; the host serializes all other calls.
+ * Lists, deletes and recovers the replicas in a host's stores. Any thread may list them; the host serializes all other calls.
  *
  * <p>One atomic write replaces the log with a tombstone, and decides the deletion. The snapshots are deleted afterwards,
  * and again at each start. In the other order, a crash could leave a compacted log without its snapshot.
@@ -69,5 +79,54 @@ public final class StoredGroups {
       host.failStop().fail(group + ": can't delete the snapshots", e);
       throw e;
     }
+  }
+
+  void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
+    var unused =
+        makeOnlyVoter(
+            host.logStore(),
+            batch -> driver.await(host.writer().write(batch)),
+            host.snapshotStore(),
+            group,
+            host.self(),
+            lastApplied,
+            Membership::data);
+  }
+
+  /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. The writer blocks until its batch is durable. */
+  public static MembershipEntry makeOnlyVoter(
+      LogStore log,
+      Consumer<PersistBatch> writer,
+      SnapshotStore snapshots,
+      GroupId group,
+      NodeId self,
+      Optional<EntryId> lastApplied,
+      Function<Membership, Membership.Data> data) {
+    RestoredState restored = log.open(group);
+    if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
+      throw new StorageException(
+          group + ": the log is empty and can't be recovered. Nothing was written");
+    }
+    GroupRecovery recovery =
+        GroupRecovery.plan(group, restored, snapshots.latest(group), lastApplied, Membership.NONE);
+    recovery.write().ifPresent(writer);
+    RestoredState recovered = recovery.log();
+    long term = recovered.hardState().term() + 1;
+    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
+    Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
+    Membership soleVoter =
+        Membership.ofVoters(List.of(self))
+            .withEndpoints(old.endpoints())
+            .withVersions(old.versions())
+            .withData(data.apply(old));
+    writer.accept(
+        new PersistBatch(
+            group,
+            1,
+            Optional.of(new HardState(term, Optional.of(self))),
+            Optional.empty(),
+            List.of(Entry.membership(id, soleVoter).withTime(timeMillis))));
+    return new MembershipEntry(id, soleVoter);
   }
 }

@@ -19,7 +19,8 @@ import java.util.SortedMap;
  * pending at the same time share one fsync. After a failure, the store accepts only {@link #close}.
  */
 public final class FileLogStore implements LogStore {
-  private static final long SEGMENT_BYTES = 64L << 20;
+  /** The default size of a segment file. */
+  public static final long SEGMENT_BYTES = 64L << 20;
 
   private final SegmentedLog log;
 

@@ -5,7 +5,6 @@
  *   <li>{@link io.balsa.raft.recipes.ReplicatedObjects}: objects of the application whose methods run on every node, and
  *       ready-made maps, counters and locks. Read {@code docs/library/replicated-objects.md} first.
  *   <li>{@link io.balsa.raft.recipes.LeaderTask}: a task that runs only while this node is the leader.
- *   <li>{@link io.balsa.raft.recipes.AdminServer}: HTTP commands for operators.
  * </ul>
  *
  * <p>Depends on the exported packages of {@code io.balsa.raft}.

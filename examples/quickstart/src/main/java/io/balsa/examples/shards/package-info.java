@@ -1,0 +1,5 @@
+/** {@code examples/bin/shards}: a sharded store on RocksDB with remote clients. docs/library/groups.md quotes it. */
+@NullMarked
+package io.balsa.examples.shards;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,85 @@
+package io.balsa.raft.server;
+
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.Reconciler.Pending;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** The answers of the hosts to one request for their status. */
+final class ClusterView {
+  final SortedMap<NodeId, HostStatus> hosts = new TreeMap<>();
+  private final Map<String, HostStatus> byEndpoint;
+
+  ClusterView(Map<String, HostStatus> byEndpoint) {
+    this.byEndpoint = byEndpoint;
+    byEndpoint.values().forEach(host -> hosts.put(host.id(), host));
+  }
+
+  NodeId idAt(String endpoint) {
+    return Objects.requireNonNull(byEndpoint.get(endpoint)).id();
+  }
+
+  SortedMap<NodeId, String> idsAt(Collection<String> endpoints) {
+    SortedMap<NodeId, String> ids = new TreeMap<>();
+    endpoints.forEach(endpoint -> ids.put(idAt(endpoint), endpoint));
+    if (ids.isEmpty() || ids.size() < endpoints.size()) {
+      throw new IllegalArgumentException("name one or more different hosts, not " + endpoints);
+    }
+    return ids;
+  }
+
+  HostStatus host(NodeId id) {
+    return Objects.requireNonNull(hosts.get(id));
+  }
+
+  SortedSet<GroupId> groups() {
+    SortedSet<GroupId> groups = new TreeSet<>();
+    hosts.values().forEach(host -> groups.addAll(host.replicas().keySet()));
+    return groups;
+  }
+
+  Stream<ReplicaStatus> replicas(GroupId group) {
+    return hosts.values().stream().flatMap(host -> Stream.ofNullable(host.replicas().get(group)));
+  }
+
+  boolean has(GroupId group, NodeId host, Predicate<ReplicaStatus> condition) {
+    return replicas(group).filter(replica -> replica.host().equals(host)).anyMatch(condition);
+  }
+
+  /** Returns the replica with the most up-to-date log (paper §5.4.1), unless all logs are empty. */
+  Optional<ReplicaStatus> newest(GroupId group) {
+    return replicas(group)
+        .filter(replica -> replica.last().index() > 0)
+        .max(Comparator.comparing(ReplicaStatus::last));
+  }
+
+  /** Whether only tombstones and empty replicas are left. A first host with a new volume opens empty initial groups. */
+  boolean isDeleted(GroupId group) {
+    return newest(group).isEmpty()
+        && hosts.values().stream().anyMatch(host -> host.deleted().contains(group));
+  }
+
+  /** Returns the leader, provided that its membership is committed and not joint. */
+  ReplicaStatus leader(GroupId group) {
+    ReplicaStatus leader = replicas(group).filter(ReplicaStatus::isLeader).findFirst().orElse(null);
+    if (leader == null) {
+      throw new Pending(
+          "%s has no leader; replicas that answer: %s. Start its other hosts, or recover or delete the group"
+              .formatted(group, replicas(group).map(ReplicaStatus::host).toList()));
+    }
+    if (leader.membership().isJoint() || leader.appliedIndex() < leader.membershipId().index()) {
+      throw new Pending("a membership change is in progress");
+    }
+    return leader;
+  }
+}

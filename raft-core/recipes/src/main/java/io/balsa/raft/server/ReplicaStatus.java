@@ -1,0 +1,54 @@
+package io.balsa.raft.server;
+
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.Role;
+
+/**
+ * The state of one replica. Most components are those of {@link NodeStatus}.
+ *
+ * @param isReady whether the replica has just served a linearizable read: its group has a majority, and it has caught up
+ * @param isStopped whether the replica has stopped, for example because its state machine has failed
+ * @param last the last entry of the log
+ */
+public record ReplicaStatus(
+    NodeId host,
+    GroupId group,
+    Role role,
+    Participation participation,
+    boolean isReady,
+    boolean isStopped,
+    EntryId last,
+    long appliedIndex,
+    EntryId membershipId,
+    Membership membership) {
+
+  /** Whether this replica leads, and a majority has just confirmed it. */
+  public boolean isLeader() {
+    return role == Role.LEADER && isReady;
+  }
+
+  boolean takesPart() {
+    return participation == Participation.MEMBER && !isStopped;
+  }
+
+  MembershipChange unchanged() {
+    return MembershipChange.keepingMembers(membershipId, membership);
+  }
+
+  @Override
+  public String toString() {
+    return "%s %s, %s, applied %d of %d, %s"
+        .formatted(
+            group,
+            isStopped ? "STOPPED" : takesPart() ? role : participation,
+            isReady ? "ready" : "not ready",
+            appliedIndex,
+            last.index(),
+            membership);
+  }
+}

@@ -1,0 +1,211 @@
+package io.balsa.raft.testkit.server;
+
+import static io.balsa.raft.testkit.server.Servers.ALL;
+import static io.balsa.raft.testkit.server.Servers.FIRST;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.ReplicaStatus;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.testkit.world.SimDialer;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class RaftAdminTest {
+  private static final GroupId G0 = GroupId.of(0);
+  private static final GroupId G1 = GroupId.of(1);
+  private static final GroupId G9 = GroupId.of(9);
+  private static final NodeId N1 = NodeId.of("n1");
+  private static final NodeId N2 = NodeId.of("n2");
+  private static final NodeId N3 = NodeId.of("n3");
+
+  private static void simulate(long seed, Consumer<Servers> script) {
+    World world = new World(seed);
+    world.runAndClose(
+        () -> {
+          Servers servers = new Servers(world);
+          ALL.forEach(servers.admin::awaitReady);
+          script.accept(servers);
+        });
+  }
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Long.getLong("balsa.admin.seeds", 2));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void interruptedOperationsLoseAndDoubleNothing(long seed) {
+    simulate(
+        seed,
+        servers -> {
+          long[] counts = new long[Servers.GROUPS];
+          interrupt(servers, counts, admin -> admin.createGroup(G9, List.of("n3", "n4", "n5")));
+          interrupt(servers, counts, admin -> admin.rebalance(ALL));
+          assertThat(servers.count(replica -> true)).containsExactly(3L, 3L, 3L, 3L, 3L);
+          servers.replaceVolume("n2");
+          interrupt(servers, counts, RaftAdmin::repair);
+          assertThat(servers.count(ReplicaStatus::isReady)).containsExactly(3L, 3L, 3L, 3L, 3L);
+          interrupt(servers, counts, admin -> admin.deleteGroup(G9));
+          assertThat(servers.storing(G9)).isEmpty();
+          interrupt(servers, counts, admin -> admin.rebalance(FIRST));
+          assertThat(servers.count(replica -> true)).containsExactly(4L, 4L, 4L, 0L, 0L);
+          assertThat(servers.storing(G0)).isEqualTo(FIRST);
+        });
+  }
+
+  /** Kills the administrator and a host three times during an operation, and then completes it. */
+  private static void interrupt(Servers servers, long[] counts, Consumer<RaftAdmin> operation) {
+    SplittableRandom random = servers.world.random("faults");
+    for (int round = 0; round < 3; round++) {
+      SimProcess operator = servers.world.newProcess("operator");
+      String victim = ALL.get(random.nextInt(ALL.size()));
+      servers.disk(victim).beforeChange(random.nextInt(1, 20), servers.process(victim)::crash);
+      operator.spawn(() -> operation.accept(RaftAdmin.of(servers.connect(operator, 500))));
+      var results =
+          LongStream.range(0, counts.length).mapToObj(GroupId::of).map(servers::propose).toList();
+      servers.world.sleep(random.nextLong(10 * World.MILLI << random.nextInt(8)));
+      operator.crash();
+      servers.restart(victim);
+      for (int group = 0; group < counts.length; group++) {
+        assertThat(servers.world.join(results.get(group))).isEqualTo(++counts[group]);
+      }
+    }
+    operation.accept(servers.admin);
+  }
+
+  @Test
+  void replicaMovesOffAHostThatIsDownAndReturns() {
+    simulate(
+        1,
+        servers -> {
+          servers.increment(G0);
+          servers.crash("n1");
+          assertThatThrownBy(() -> servers.admin.removeMember(G0, N2))
+              .hasMessageContaining("no majority of [n1, n3]");
+          servers.admin.moveReplica(G0, N1, "n4");
+          servers.restart("n1");
+          servers.admin.repair();
+          assertThat(servers.closedMachines).isOne();
+          servers.restart("n1");
+          assertThat(servers.storing(G0)).containsExactly("n2", "n3", "n4");
+          servers.admin.moveReplica(G0, N2, "n1");
+          servers.admin.transferLeadership(G0, N1);
+          assertThat(servers.increment(G0)).isEqualTo(2);
+        });
+  }
+
+  @Test
+  void lateDeletionSparesAReplicaThatHasReturned() {
+    simulate(
+        1,
+        servers -> {
+          SimProcess operator = servers.world.newProcess("operator");
+          SimDialer dialer = new SimDialer(servers.network, operator);
+          List<Bytes> toN1 = new ArrayList<>();
+          Transport.Dialer recording =
+              (endpoint, request, timeout) -> {
+                if (endpoint.equals("n1")) {
+                  toN1.add(request);
+                }
+                return dialer.request(endpoint, request, timeout);
+              };
+          RaftAdmin.of(RaftClient.builder(recording, "n1,n2,n3").runtime(operator).connect())
+              .moveReplica(G0, N1, "n4");
+          servers.admin.moveReplica(G0, NodeId.of("n4"), "n1");
+          List.copyOf(toN1)
+              .forEach(
+                  request ->
+                      servers.world.join(dialer.request("n1", request, Duration.ofSeconds(5))));
+          assertThat(servers.storing(G0)).isEqualTo(FIRST);
+        });
+  }
+
+  @Test
+  void deletedGroupStaysDeleted() {
+    simulate(
+        1,
+        servers -> {
+          servers.crash("n2");
+          servers.crash("n3");
+          assertThatThrownBy(() -> servers.admin.deleteGroup(G0))
+              .hasMessageContaining("could continue the group");
+          servers.restart("n2");
+          servers.admin.deleteGroup(G0);
+          servers.restart("n3");
+          assertThatThrownBy(servers.admin::repair).hasMessageContaining("g0 has no leader");
+          servers.admin.deleteGroup(G0);
+          servers.replaceVolume("n1");
+          servers.admin.repair();
+          assertThat(servers.storing(G0)).isEmpty();
+          assertThatThrownBy(() -> servers.admin.createGroup(G0, FIRST))
+              .hasMessageContaining("was deleted");
+          assertThatThrownBy(() -> servers.admin.createGroup(G1, List.of("n4")))
+              .hasMessageContaining("already exists");
+        });
+  }
+
+  @Test
+  void recoveryKeepsTheNewestSurvivor() {
+    simulate(
+        1,
+        servers -> {
+          servers.admin.createGroup(G9, ALL);
+          servers.admin.recoverGroup(G9, List.of(N1, N2, N3));
+          assertThat(servers.storing(G9)).isEqualTo(ALL);
+          servers.crash("n4");
+          servers.increment(G9);
+          servers.admin.awaitReady("n5");
+          FIRST.forEach(servers::crash);
+          servers.restart("n5");
+          servers.restart("n4");
+          assertThatThrownBy(() -> servers.admin.recoverGroup(G9, List.of(N1)))
+              .hasMessageContaining("name them as lost");
+          servers.admin.recoverGroup(G9, List.of(N1, N2, N3));
+          assertThat(servers.storing(G9)).contains("n5").doesNotContain("n4");
+          servers.admin.addMember(G9, "n4");
+          assertThat(servers.increment(G9)).isEqualTo(2);
+        });
+  }
+
+  @Test
+  void leadersAreBalancedOverReadyVotersWithinPriorities() {
+    simulate(
+        1,
+        servers -> {
+          servers.admin.groups().forEach(group -> servers.admin.transferLeadership(group, N1));
+          servers.admin.setPriority(G0, N1, 1);
+          servers.crash("n3");
+          servers.admin.balanceLeaders();
+          assertThat(servers.count(ReplicaStatus::isLeader)).containsExactly(2L, 2L, 0L, 0L);
+          assertThat(servers.count(replica -> replica.isLeader() && replica.group().equals(G0)))
+              .startsWith(1L);
+        });
+  }
+
+  @Test
+  void administrationIsClosedByDefault() {
+    simulate(
+        1,
+        servers -> {
+          servers.allowsAdministration = false;
+          servers.restart("n1");
+          assertThatThrownBy(servers.admin::status)
+              .hasMessageContaining("n1 doesn't allow administration");
+        });
+  }
+}
