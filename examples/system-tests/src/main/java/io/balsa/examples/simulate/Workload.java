@@ -21,6 +21,8 @@ enum Workload implements Supplier<SeedRunner> {
   GROUPS,
   /** Registers, and always a group with replicated locks. */
   LOCKS,
+  /** Registers, and always a group with clients that aren't members. */
+  CLIENTS,
   /** Whole members of the store. */
   STORE;
 
@@ -33,7 +35,7 @@ enum Workload implements Supplier<SeedRunner> {
     return switch (this) {
       case REGISTER -> library(SimOptions.DEFAULT);
       case SESSION -> library(SimOptions.of(SessionWorkload.SUBJECT));
-      case GROUPS, LOCKS -> library(SimOptions.of(RegisterMap.always(toString())));
+      case GROUPS, LOCKS, CLIENTS -> library(SimOptions.of(RegisterMap.always(toString())));
       case STORE -> new StoreSeeds();
     };
   }

@@ -8,6 +8,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
@@ -67,6 +68,16 @@ public final class Application {
     LockUser.Contest contest =
         new LockUser.Contest(stage.pick(List.of(1, 1, 2)), ttl, trustsClocks, new TreeMap<>());
     add((group, id) -> new LockReplica(group, id, limits, contest));
+  }
+
+  /** Adds a group whose clients aren't members. Called before the hosts start. */
+  public void addRemoteClients(SimNetwork network) {
+    SessionLimits limits =
+        SessionLimits.DEFAULT
+            .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(6, 30)))))
+            .withCommandsMax(stage.pick(List.of(2, 64)));
+    RemoteClients clients = new RemoteClients(stage, network, limits);
+    add((group, id) -> clients.new Seed(group, id));
   }
 
   private void add(BiFunction<Group, NodeId, Replica<?>> newReplica) {
