@@ -50,6 +50,7 @@ public final class RaftSession<R> {
   private final Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer;
   private final Timer timer;
   private final long id;
+  private final long nonce;
   private final SessionLimits limits;
   private final CompletableFuture<Void> ended;
 
@@ -93,14 +94,15 @@ public final class RaftSession<R> {
   RaftSession(
       Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer,
       SessionResult.SessionUpdated<R> opened,
-      SessionLimits limits,
+      SessionCommand.Open request,
       Timer timer,
       CompletableFuture<Void> ended) {
     this.proposer = proposer;
     this.ended = ended;
     this.timer = timer;
     this.id = opened.session();
-    this.limits = limits;
+    this.nonce = request.nonce();
+    this.limits = request.limits();
     this.time = new EstimatedLogTime(timer);
     this.backoff = new Backoff(id);
     time.update(opened.logTime());
@@ -254,7 +256,7 @@ public final class RaftSession<R> {
   }
 
   private SessionCommand.Header header() {
-    return new SessionCommand.Header(id, acknowledged(), time.now());
+    return new SessionCommand.Header(id, acknowledged(), time.now(), nonce);
   }
 
   private void send(Pending pending, DeferredActions effects) {

@@ -84,7 +84,7 @@ final class SessionBatch<R> {
       collect(position, entry, withoutSession);
     } else if (command instanceof SessionCommand.Open open) {
       flushAll(); // the previous limits apply to the collected commands
-      table.open(entry.index(), open.limits());
+      table.open(entry.index(), open.nonce(), open.limits());
       notifyEnded();
       deliver(position, new SessionResult.SessionUpdated<>(table.logTime(), entry.index()));
     } else if (command instanceof SessionCommand.KeepAlive keepAlive) {

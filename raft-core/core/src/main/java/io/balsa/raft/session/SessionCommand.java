@@ -16,10 +16,10 @@ sealed interface SessionCommand {
    *   +-----------+---------+------+----------------------------------------------------------+
    *   | magic  4  | version | kind |                                                          |
    *   +-----------+---------+------+----------------------------------------------------------+
-   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 |
-   *                   command   2  | session 8 | acknowledged 8 | stamp 8 | number 8 | command |
-   *                keep alive   3  | session 8 | acknowledged 8 | stamp 8 |
-   *                     close   4  | session 8 | acknowledged 8 | stamp 8 |
+   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 | nonce 8 |
+   *                   command   2  | session 8 | acknowledged 8 | stamp 8 | nonce 8 | number 8 | command |
+   *                keep alive   3  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
+   *                     close   4  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
    *           without session   5  | command |
    *
    * Numbers are big-endian. An entry without the magic number wasn't encoded by this class, and all versions of Balsa
@@ -28,7 +28,7 @@ sealed interface SessionCommand {
    * the other replicas.
    */
   int MAGIC = 0xBA15A5E5;
-  byte FORMAT_VERSION = 1;
+  byte FORMAT_VERSION = 2;
 
   byte OPEN = 1;
   byte COMMAND = 2;
@@ -37,7 +37,7 @@ sealed interface SessionCommand {
   byte WITHOUT_SESSION = 5;
 
   /** Opens a session, whose id is the index of this entry. A duplicate entry opens an unused session, which expires. */
-  record Open(SessionLimits limits) implements SessionCommand {}
+  record Open(SessionLimits limits, long nonce) implements SessionCommand {}
 
   /** A user's command. {@code number} is the command's position in the session, starting at 1. */
   record Numbered(Header header, long number, Bytes command) implements SessionCommand {}
@@ -54,8 +54,14 @@ sealed interface SessionCommand {
    *
    * @param acknowledged the client has received the results of all commands up to this number
    * @param stamp the client's estimate of the log time; see {@link LogTime}
+   * @param nonce the value from {@link Open}, or 0 for any. A client can outlive its group, and a restored or recreated
+   *     group assigns the same session ids again
    */
-  record Header(long session, long acknowledged, long stamp) {}
+  record Header(long session, long acknowledged, long stamp, long nonce) {
+    Header(long session, long acknowledged, long stamp) {
+      this(session, acknowledged, stamp, 0);
+    }
+  }
 
   default Bytes encode() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -74,6 +80,7 @@ sealed interface SessionCommand {
     if (command instanceof Open open) {
       out.writeByte(OPEN);
       open.limits().writeTo(out);
+      out.writeLong(open.nonce());
     } else if (command instanceof Numbered numbered) {
       write(COMMAND, numbered.header(), out);
       out.writeLong(numbered.number());
@@ -93,6 +100,7 @@ sealed interface SessionCommand {
     out.writeLong(header.session());
     out.writeLong(header.acknowledged());
     out.writeLong(header.stamp());
+    out.writeLong(header.nonce());
   }
 
   /** Returns empty if the entry has no magic number. Throws {@link IllegalStateException} if its version is unknown. */
@@ -120,7 +128,7 @@ sealed interface SessionCommand {
 
   private static SessionCommand read(byte kind, DataInputStream in) throws IOException {
     return switch (kind) {
-      case OPEN -> new Open(SessionLimits.readFrom(in));
+      case OPEN -> new Open(SessionLimits.readFrom(in), in.readLong());
       case COMMAND -> new Numbered(readHeader(in), in.readLong(), rest(in));
       case KEEP_ALIVE -> new KeepAlive(readHeader(in));
       case CLOSE -> new Close(readHeader(in));
@@ -129,7 +137,7 @@ sealed interface SessionCommand {
   }
 
   private static Header readHeader(DataInputStream in) throws IOException {
-    return new Header(in.readLong(), in.readLong(), in.readLong());
+    return new Header(in.readLong(), in.readLong(), in.readLong(), in.readLong());
   }
 
   private static Bytes rest(DataInputStream in) throws IOException {

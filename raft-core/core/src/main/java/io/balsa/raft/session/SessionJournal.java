@@ -43,8 +43,14 @@ final class SessionJournal {
     this.rows = rows;
   }
 
-  void onOpened(long session, SessionLimits limits) {
-    add(OPENED, session, limits::writeTo);
+  void onOpened(long session, long nonce, SessionLimits limits) {
+    add(
+        OPENED,
+        session,
+        out -> {
+          out.writeLong(nonce);
+          limits.writeTo(out);
+        });
   }
 
   void onTouched(SessionCommand.Header header) {
@@ -134,7 +140,7 @@ final class SessionJournal {
     byte kind = in.readByte();
     long session = in.readLong();
     switch (kind) {
-      case OPENED -> table.open(session, SessionLimits.readFrom(in));
+      case OPENED -> table.open(session, in.readLong(), SessionLimits.readFrom(in));
       case TOUCHED ->
           table.keepAlive(new SessionCommand.Header(session, in.readLong(), in.readLong()));
       case APPLIED -> table.applied(session, in.readLong(), CommandOutcome.readFrom(in));

@@ -10,18 +10,18 @@ import org.jspecify.annotations.Nullable;
 /** Opens a session, with retries. An attempt with an unknown outcome may open an unused session, which expires. */
 final class SessionOpener<R> {
   private final Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer;
-  private final SessionLimits limits;
+  private final SessionCommand.Open request;
   private final RaftSession.Timer timer;
   private final Backoff backoff;
   private final CompletableFuture<RaftSession<R>> opened;
 
   private SessionOpener(
       Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer,
-      SessionLimits limits,
+      SessionCommand.Open request,
       RaftSession.Timer timer,
       CompletableFuture<RaftSession<R>> opened) {
     this.proposer = proposer;
-    this.limits = limits;
+    this.request = request;
     this.timer = timer;
     this.opened = opened;
     this.backoff = new Backoff(timer.nanoTime()); // a seed, because there is no session id yet
@@ -31,17 +31,18 @@ final class SessionOpener<R> {
       Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer,
       SessionLimits limits,
       RaftSession.Timer timer) {
-    var attempt = proposer.apply(new SessionCommand.Open(limits).encode());
+    // The clock is a sufficient nonce, and is deterministic in the simulator.
+    var request = new SessionCommand.Open(limits, timer.nanoTime() << 1 | 1);
+    var attempt = proposer.apply(request.encode());
     CompletableFuture<RaftSession<R>> opened = attempt.newIncompleteFuture();
-    SessionOpener<R> opener = new SessionOpener<>(proposer, limits, timer, opened);
+    SessionOpener<R> opener = new SessionOpener<>(proposer, request, timer, opened);
     var unused = attempt.whenComplete(opener::onOutcome);
     return opened;
   }
 
   private void retry() {
     if (!opened.isDone()) {
-      var unused =
-          proposer.apply(new SessionCommand.Open(limits).encode()).whenComplete(this::onOutcome);
+      var unused = proposer.apply(request.encode()).whenComplete(this::onOutcome);
     }
   }
 
@@ -49,7 +50,7 @@ final class SessionOpener<R> {
     if (outcome instanceof Outcome.Committed<SessionResult<R>> committed
         && committed.result() instanceof SessionResult.SessionUpdated<R> result) {
       RaftSession<R> session =
-          new RaftSession<>(proposer, result, limits, timer, opened.newIncompleteFuture());
+          new RaftSession<>(proposer, result, request, timer, opened.newIncompleteFuture());
       if (!opened.complete(session)) {
         session.abandon();
       }

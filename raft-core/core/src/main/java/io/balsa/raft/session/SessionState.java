@@ -21,6 +21,7 @@ final class SessionState {
    * applied. If only the commands through 3 counted as applied, command 5 could be applied twice.
    */
   private final long id;
+  private final long nonce;
 
   /** The client has received the results of all commands up to this number, and never proposes them again. */
   private long acknowledged;
@@ -33,16 +34,18 @@ final class SessionState {
   /** The log time at the session's last entry. */
   private long lastEntryAt;
 
-  SessionState(long id, long lastEntryAt) {
-    this(id, lastEntryAt, 0, new TreeMap<>());
+  SessionState(long id, long nonce, long lastEntryAt) {
+    this(id, nonce, lastEntryAt, 0, new TreeMap<>());
   }
 
   private SessionState(
       long id,
+      long nonce,
       long lastEntryAt,
       long acknowledged,
       SortedMap<Long, Optional<CommandOutcome>> results) {
     this.id = id;
+    this.nonce = nonce;
     this.lastEntryAt = lastEntryAt;
     this.acknowledged = acknowledged;
     this.results = new TreeMap<>(results);
@@ -51,6 +54,10 @@ final class SessionState {
 
   long id() {
     return id;
+  }
+
+  long nonce() {
+    return nonce;
   }
 
   long lastEntryAt() {
@@ -96,11 +103,12 @@ final class SessionState {
   }
 
   SessionState copy() {
-    return new SessionState(id, lastEntryAt, acknowledged, results);
+    return new SessionState(id, nonce, lastEntryAt, acknowledged, results);
   }
 
   void writeTo(DataOutput out) throws IOException {
     out.writeLong(id);
+    out.writeLong(nonce);
     out.writeLong(lastEntryAt);
     out.writeLong(acknowledged);
     out.writeInt(results.size());
@@ -115,6 +123,7 @@ final class SessionState {
 
   static SessionState readFrom(DataInput in) throws IOException {
     long id = in.readLong();
+    long nonce = in.readLong();
     long lastEntryAt = in.readLong();
     long acknowledged = in.readLong();
     TreeMap<Long, Optional<CommandOutcome>> results = new TreeMap<>();
@@ -123,6 +132,6 @@ final class SessionState {
       results.put(
           number, in.readBoolean() ? Optional.of(CommandOutcome.readFrom(in)) : Optional.empty());
     }
-    return new SessionState(id, lastEntryAt, acknowledged, results);
+    return new SessionState(id, nonce, lastEntryAt, acknowledged, results);
   }
 }

@@ -24,7 +24,7 @@ final class SessionTable {
    * For each entry, the table removes sessions from the front until it reaches one that may stay. This takes amortized
    * constant time.
    */
-  private static final byte FORMAT_VERSION = 2;
+  private static final byte FORMAT_VERSION = 3;
 
   /** The sessions by id, in the order of their last entries. Each entry of a session moves the session to the end. */
   private final LinkedHashMap<Long, SessionState> sessions = new LinkedHashMap<>();
@@ -61,13 +61,13 @@ final class SessionTable {
     return sessions.size();
   }
 
-  void open(long session, SessionLimits newLimits) {
+  void open(long session, long nonce, SessionLimits newLimits) {
     if (journal != null) {
-      journal.onOpened(session, newLimits);
+      journal.onOpened(session, nonce, newLimits);
     }
     limits = newLimits;
     Invariant.check(!sessions.containsKey(session), "session %d was opened twice", session);
-    sessions.put(session, new SessionState(session, time.now()));
+    sessions.put(session, new SessionState(session, nonce, time.now()));
     evict();
   }
 
@@ -125,6 +125,10 @@ final class SessionTable {
   }
 
   private @Nullable SessionState touch(SessionCommand.Header header) {
+    SessionState known = sessions.get(header.session());
+    if (known != null && header.nonce() != 0 && header.nonce() != known.nonce()) {
+      return null;
+    }
     if (journal != null) {
       journal.onTouched(header);
     }

@@ -48,7 +48,7 @@ final class Replica {
   }
 
   long open(SessionLimits limits) {
-    return ((SessionResult.SessionUpdated<String>) apply(new SessionCommand.Open(limits)))
+    return ((SessionResult.SessionUpdated<String>) apply(new SessionCommand.Open(limits, 7)))
         .session();
   }
 

@@ -106,7 +106,8 @@ final class SessionModelTest {
                 Duration.ofNanos(TTL / (1 + random.nextInt(2))),
                 1 + random.nextInt(5),
                 1 + random.nextInt(6),
-                random.nextInt(60)));
+                random.nextInt(60)),
+            7);
       }
       long recent = Math.max(0, sessions.size() - 1 - random.nextInt(5));
       long acknowledged = random.nextInt(10) * (long) random.nextInt(3);

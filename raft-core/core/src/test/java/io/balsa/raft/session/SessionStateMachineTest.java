@@ -204,7 +204,7 @@ final class SessionStateMachineTest {
     assertThat(replica.apply(Bytes.utf8("bare"))).isInstanceOf(SessionResult.InvalidCommand.class);
     assertThat(replica.apply(Bytes.EMPTY)).isInstanceOf(SessionResult.InvalidCommand.class);
     assertThat(replica.journal.lines()).isEmpty();
-    byte[] newer = new SessionCommand.Open(Replica.LIMITS).encode().toByteArray();
+    byte[] newer = new SessionCommand.Open(Replica.LIMITS, 7).encode().toByteArray();
     newer[4]++;
     assertThatThrownBy(() -> replica.apply(Bytes.wrap(newer)))
         .hasMessageContaining("older version");
@@ -221,14 +221,14 @@ final class SessionStateMachineTest {
                 machine.restore(
                     SnapshotMeta.NONE, new DataInputStream(new ByteArrayInputStream(newer))))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("version 3");
+        .hasMessageContaining("version 4");
   }
 
   @Test
   void durableCommandsStayCheapWithManySessions() {
     DurableReplica durable = new DurableReplica();
     for (int i = 0; i < 1000; i++) {
-      durable.run(List.of(new SessionCommand.Open(Replica.LIMITS).encode()), false);
+      durable.run(List.of(new SessionCommand.Open(Replica.LIMITS, 7).encode()), false);
     }
     durable.writtenBytes = 0;
     for (int i = 0; i < 2000; i++) {
@@ -303,10 +303,10 @@ final class SessionStateMachineTest {
   void listenerLearnsInOrderWhichSessionsHaveEnded() {
     List<Entry> entries = new ArrayList<>();
     SessionLimits limits = Replica.LIMITS.withTtl(Duration.ofSeconds(40));
-    add(entries, new SessionCommand.Open(limits));
+    add(entries, new SessionCommand.Open(limits, 7));
     add(entries, Replica.numbered(1, 0, 0, 1));
-    add(entries, new SessionCommand.Open(limits));
-    add(entries, new SessionCommand.Open(limits));
+    add(entries, new SessionCommand.Open(limits, 7));
+    add(entries, new SessionCommand.Open(limits, 7));
     for (long number = 1; number <= 4; number++) {
       add(entries, Replica.numbered(3, 0, number * 10 * SECOND, number));
     }
@@ -330,7 +330,7 @@ final class SessionStateMachineTest {
   @Test
   void resultsArriveWhileABatchIsApplied() {
     List<Entry> entries = new ArrayList<>();
-    add(entries, new SessionCommand.Open(Replica.LIMITS));
+    add(entries, new SessionCommand.Open(Replica.LIMITS, 7));
     for (long number = 1; number <= 3; number++) {
       add(entries, Replica.numbered(1, 0, 0, number));
     }

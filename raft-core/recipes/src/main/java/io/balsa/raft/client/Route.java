@@ -71,6 +71,7 @@ final class Route {
 
   private synchronized Outcome<Bytes> onResponse(String host, Response response) {
     rate(host, response.rank());
+    searchUnlessLeader();
     if (response.membershipIndex() != membershipIndex) {
       membershipIndex = response.membershipIndex();
       lane.execute(() -> ask(host));

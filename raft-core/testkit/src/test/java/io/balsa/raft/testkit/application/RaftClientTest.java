@@ -199,6 +199,17 @@ final class RaftClientTest {
   }
 
   @Test
+  void sessionOfEarlierGroupIsNotMistakenForNewOne() {
+    start("a");
+    Objects.requireNonNull(hosts.get("a")).close();
+    open("a", new Tickets(), "a");
+    RemoteGroup<Long> other = connect().group(GROUP, ResultCodec.LONG);
+    runtime.join(other.propose(DRAW));
+    runtime.join(other.propose(DRAW));
+    assertThat(draw()).isEqualTo(3);
+  }
+
+  @Test
   void localQueryDoesNotGoBackInTime() {
     start("a", "b", "c");
     String behind = find(false);
