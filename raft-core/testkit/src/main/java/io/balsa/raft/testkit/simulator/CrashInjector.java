@@ -23,6 +23,7 @@ final class CrashInjector {
 
   private final Map<CrashPoint, Trap> traps = new EnumMap<>(CrashPoint.class);
   private final SortedMap<CrashPoint, Long> crashes = new TreeMap<>();
+  private boolean isDisarmed;
 
   CrashInjector() {
     for (CrashPoint point : CrashPoint.values()) {
@@ -42,6 +43,11 @@ final class CrashInjector {
 
   void disarm() {
     traps.clear();
+    isDisarmed = true;
+  }
+
+  boolean isDisarmed() {
+    return isDisarmed;
   }
 
   /** Returns the name under which the world counts the crashes at a point. */

@@ -59,6 +59,10 @@ final class ObservedLogStore implements LogStore {
     }
     own.forEach(batch -> passPoints(batch, lastIndex, false));
     store.persist(batches);
+    if (batches.stream()
+        .anyMatch(batch -> batch.hardState().filter(HardState::isTombstone).isPresent())) {
+      life.observe(life.node()::onTombstoneWritten);
+    }
     life.pass(CrashPoint.FLUSH_DONE);
     if (!own.isEmpty()) {
       life.observe(expected::onWritten);

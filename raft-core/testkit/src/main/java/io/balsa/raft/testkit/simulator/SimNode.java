@@ -329,6 +329,15 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     }
   }
 
+  /** Often ends the process in the middle of a deletion, which is too rare for an armed crash point. */
+  void onTombstoneWritten() {
+    if (simulation.swarm().has(FaultKind.CRASH_POINTS)
+        && !simulation.crashPoints().isDisarmed()
+        && random.nextBoolean()) {
+      exit("after it has written a tombstone");
+    }
+  }
+
   private void exit(String explanation) {
     crash(explanation);
     simulation.world().after(isHealed ? 0 : random.nextLong(3 * World.SECOND), this::restart);

@@ -8,12 +8,14 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -44,6 +46,7 @@ final class GroupDeletionTest {
     a.open(0, List.of());
     assertThat(a.restart().host.groups()).containsExactly(GROUP);
     assertThat(a.open(0, List.of(a.id)).status().membership()).isEqualTo(Membership.NONE);
+    assertThat(a.log.groups()).containsEntry(GROUP, new HardState(1, Optional.of(a.id)));
   }
 
   @Test
