@@ -82,6 +82,8 @@
     <jacoco.version>0.8.14</jacoco.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
+    <shedlock.version>6.10.0</shedlock.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
     <logback.version>1.5.38</logback.version>

@@ -14,9 +14,10 @@
   <name>Balsa: examples</name>
   <description>The examples, the benchmarks and the system tests, with their launchers in bin.</description>
 
-  <!-- All three get their clusters from kvstore/testkit. -->
+  <!-- Clusters of the store come from kvstore/testkit. -->
   <modules>
     <module>quickstart</module>
+    <module>spring-service</module>
     <module>benchmarks</module>
     <module>system-tests</module>
   </modules>

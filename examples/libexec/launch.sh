@@ -10,6 +10,7 @@ java_min=17
 # Defaults that a script may override: the module with the main class, and the JVM options.
 module=quickstart
 jvm_options=-XX:TieredStopAtLevel=1
+logging=-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml
 
 die() {
   printf '%s: %s\n' "$(basename "$0")" "$*" >&2
@@ -113,7 +114,7 @@ launch() {
   sources=src/main
   skip_tests=-Dmaven.test.skip=true
   skip_archive=false
-  [ "$module" != quickstart ] || skip_archive=true
+  case $module in quickstart | spring-service) skip_archive=true ;; esac
   if [ "$module" = system-tests ]; then
     # This module also runs test code of other modules, such as the server with planted bugs.
     sources=src
@@ -128,6 +129,6 @@ launch() {
   [ "$major" -ge 24 ] && quiet='--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow'
   # shellcheck disable=SC2086 # $quiet and $jvm_options are lists.
   exec "$java" $quiet $jvm_options -XX:+UseSerialGC -Xshare:auto \
-    -Dbalsa.home="$root" -Dbalsa.terminal="$terminal" -Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml \
+    -Dbalsa.home="$root" -Dbalsa.terminal="$terminal" $logging \
     -cp "$dist/lib/*" "$main" "$@"
 }

@@ -12,11 +12,10 @@
 
   <artifactId>balsa-spring-boot-starter</artifactId>
   <name>Balsa: Spring Boot starter</name>
-  <description>Runs a Raft node in a Spring Boot application, with health, metrics and a graceful shutdown.</description>
+  <description>Runs a Raft node in a Spring Boot application, with locks, health, metrics and a graceful shutdown.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>
-    <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
     <enforcer.skip>true</enforcer.skip>
@@ -66,6 +65,17 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>net.javacrumbs.shedlock</groupId>
+      <artifactId>shedlock-core</artifactId>
+      <version>${shedlock.version}</version>
       <optional>true</optional>
     </dependency>
     <!-- Annotations of Spring Boot's health classes, without which the compiler warns. -->
@@ -129,13 +139,16 @@
             <configuration>
               <reportNameSuffix>spring-boot-4</reportNameSuffix>
               <includes>
-                <include>**/StarterTest.java</include>
+                <include>**/*StarterTest.java</include>
               </includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -162,6 +175,16 @@
                   <groupId>io.netty</groupId>
                   <artifactId>netty-transport-classes-epoll</artifactId>
                   <version>${netty.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.integration</groupId>
+                  <artifactId>spring-integration-core</artifactId>
+                  <version>7.2.0</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>net.javacrumbs.shedlock</groupId>
+                  <artifactId>shedlock-core</artifactId>
+                  <version>7.2.1</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>

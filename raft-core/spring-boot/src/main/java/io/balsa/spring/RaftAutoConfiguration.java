@@ -1,62 +1,98 @@
 package io.balsa.spring;
 
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.recipes.ReplicatedLocks;
+import io.balsa.raft.recipes.ReplicatedObject;
+import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
-import io.balsa.raft.transport.netty.NettyTransport;
-import io.balsa.raft.transport.netty.NettyTransportBuilder;
-import java.util.Map;
-import java.util.Set;
-import org.springframework.beans.factory.ObjectProvider;
+import java.util.List;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 
 /**
- * Starts a {@link RaftNode} for the application's {@link StateMachine}.
+ * Starts a {@link RaftNode} for the application's {@link StateMachine}, or connects a {@link RaftClient}. The default state
+ * machine is {@link ReplicatedObjects}, to which the starter adds {@link ReplicatedLocks}.
  *
- * <p>Beans of the types {@link Transport}, {@link LogStore}, {@link SnapshotStore} and {@link RaftConfig} replace the
- * defaults, for example to encrypt connections.
+ * <p>Beans of the types {@link Transport}, {@link Transport.Dialer}, {@link LogStore}, {@link SnapshotStore} and
+ * {@link RaftConfig} replace the defaults. Beans of the types {@code TlsContexts} and {@code PeerIdentity} enable TLS.
  */
 @AutoConfiguration
-@ConditionalOnSingleCandidate(StateMachine.class)
+@ConditionalOnMissingBean(RaftNode.class)
 @EnableConfigurationProperties(RaftProperties.class)
 public class RaftAutoConfiguration {
 
-  /** Starts the node. Spring closes it after all beans that use it. */
-  @Bean(destroyMethod = "close")
-  @ConditionalOnMissingBean
+  /** The starter's objects. They don't depend on the class path, because all processes must have the same. */
+  record StarterObjects(ReplicatedLocks locks, ReplicatedObject<JobLeases> jobs) {}
+
+  @Bean
+  @ConditionalOnMissingBean(StateMachine.class)
+  ReplicatedObjects replicatedObjects() {
+    return new ReplicatedObjects();
+  }
+
+  @Bean
+  @ConditionalOnBean(ReplicatedObjects.class)
+  StarterObjects raftStarterObjects(ReplicatedObjects objects, RaftProperties properties) {
+    return new StarterObjects(
+        objects.addLocks("balsa-locks", properties.lockTtl()),
+        objects.add("balsa-jobs", JobLeases.class, new JobLeases.State()));
+  }
+
+  /** Starts the node, after the objects were added. Spring closes it after all beans that use it. */
+  @Bean
+  @Lazy(false)
+  @ConditionalOnExpression("'${balsa.raft.servers:}'.isEmpty()")
   <R> RaftNode<R> raftNode(
       RaftProperties properties,
       StateMachine<R> stateMachine,
-      ObjectProvider<RaftConfig> config,
-      ObjectProvider<Transport> transport,
-      ObjectProvider<LogStore> logStore,
-      ObjectProvider<SnapshotStore> snapshotStore) {
-    NodeId self = properties.self();
-    return RaftNode.builder(self, stateMachine)
-        .initialVoters(properties.joinExisting() ? Set.of() : properties.members())
-        .config(config.getIfAvailable(() -> RaftConfig.DEFAULT))
-        .transport(transport.getIfAvailable(() -> transport(self, properties.peers())))
-        .logStore(
-            logStore.getIfAvailable(() -> FileLogStore.at(properties.dataDir().resolve("log"))))
-        .snapshotStore(
-            snapshotStore.getIfAvailable(
-                () -> FileSnapshotStore.at(properties.dataDir().resolve("snapshots"))))
-        .start();
+      List<StarterObjects> added,
+      ApplicationContext context) {
+    RaftNode<R> node = new NodeFactory(properties, context).start(stateMachine);
+    node.onFailure(
+        failure -> AvailabilityChangeEvent.publish(context, failure, LivenessState.BROKEN));
+    return node;
   }
 
-  private static Transport transport(NodeId self, Map<String, String> peers) {
-    NettyTransportBuilder transport = NettyTransport.builder(self);
-    peers.forEach((id, endpoint) -> transport.peer(NodeId.of(id), endpoint));
-    return transport.build();
+  @Bean
+  @ConditionalOnMissingBean({RaftNode.class, RaftClient.class})
+  RaftClient raftClient(RaftProperties properties, BeanFactory beans) {
+    return new NodeFactory(properties, beans).connect();
+  }
+
+  /** Connects the objects of a client, and releases their locks before the client is closed. */
+  @Bean
+  @Lazy(false)
+  @ConditionalOnMissingBean(RaftNode.class)
+  ClientConnection raftClientConnection(
+      ReplicatedObjects objects, StarterObjects added, RaftClient client) {
+    var unused = objects.connect(client);
+    return objects::close;
+  }
+
+  interface ClientConnection extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Depends on the node or client, so that the locks work for as long as the beans that use them exist. */
+  @Bean(destroyMethod = "")
+  @ConditionalOnBean(ReplicatedObjects.class)
+  ReplicatedLocks replicatedLocks(
+      StarterObjects objects, List<RaftNode<?>> node, List<ClientConnection> client) {
+    return objects.locks();
   }
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionException;
  * The health of a node, independent of the version of Spring Boot.
  *
  * @param status {@code UP}; {@code OUT_OF_SERVICE} if the node knows no leader, so that neither writes nor linearizable
- *     reads succeed; or {@code DOWN} if the node has stopped
+ *     reads succeed, or is still joining; or {@code DOWN} if the node has stopped
  */
 record RaftHealth(String status, Map<String, Object> details) {
 
@@ -27,7 +27,11 @@ record RaftHealth(String status, Map<String, Object> details) {
       details.put("error", reason(node));
       return new RaftHealth("DOWN", details);
     }
-    return new RaftHealth(status.leader().isPresent() ? "UP" : "OUT_OF_SERVICE", details);
+    boolean hasJoined =
+        status.membership().contains(status.self())
+            && !status.membership().promotable().contains(status.self());
+    return new RaftHealth(
+        status.leader().isPresent() && hasJoined ? "UP" : "OUT_OF_SERVICE", details);
   }
 
   private static String reason(RaftNode<?> node) {

@@ -1,0 +1,45 @@
+apiVersion: v1
+kind: Service
+metadata: {name: billing-pods}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true # Pods must find each other before they are ready.
+  selector: {app: billing}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: billing}
+spec:
+  serviceName: billing-pods
+  replicas: 3
+  podManagementPolicy: Parallel # The first election needs all voters.
+  selector:
+    matchLabels: {app: billing}
+  template:
+    metadata:
+      labels: {app: billing}
+    spec:
+      securityContext: {fsGroup: 1000}
+      containers:
+        - name: billing
+          image: billing # your image
+          volumeMounts: [{name: data, mountPath: /data}]
+          readinessProbe:
+            httpGet: {path: /actuator/health/readiness, port: 8080}
+          livenessProbe:
+            httpGet: {path: /actuator/health/liveness, port: 8080}
+            initialDelaySeconds: 60
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 2Gi}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: billing}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: billing}

@@ -1,0 +1,91 @@
+package io.balsa.spring;
+
+import io.balsa.raft.recipes.LeaderElection;
+import io.balsa.raft.recipes.LockHold;
+import io.balsa.raft.recipes.ReplicatedLocks;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.integration.leader.Context;
+import org.springframework.integration.leader.event.OnGrantedEvent;
+import org.springframework.integration.leader.event.OnRevokedEvent;
+
+/** Campaigns for the application's roles while the context is running, and publishes Spring Integration's events. */
+final class LeadershipEvents implements SmartLifecycle {
+  private static final Logger log = LoggerFactory.getLogger(LeadershipEvents.class);
+
+  private final ReplicatedLocks locks;
+  private final RaftProperties properties;
+  private final ApplicationContext context;
+  private volatile List<LeaderElection> elections = List.of();
+
+  LeadershipEvents(ReplicatedLocks locks, RaftProperties properties, ApplicationContext context) {
+    this.locks = locks;
+    this.properties = properties;
+    this.context = context;
+  }
+
+  @Override
+  public void start() {
+    elections = properties.leaderRoles().stream().map(this::campaign).toList();
+  }
+
+  /** Different applications can be clients of the same group, and each has its own leader. */
+  private LeaderElection campaign(String role) {
+    String application =
+        context.getEnvironment().getProperty("spring.application.name", "application");
+    return locks.elect(
+        "roles/" + application + "/" + role, properties.nodeId(), hold -> lead(role, hold));
+  }
+
+  private void lead(String role, LockHold hold) {
+    Leadership leadership = new Leadership(role, hold, hold.lost());
+    try {
+      context.publishEvent(new OnGrantedEvent(this, leadership, role));
+    } finally {
+      var unused = leadership.ended().thenRun(() -> revoke(leadership));
+    }
+  }
+
+  private void revoke(Leadership leadership) {
+    try {
+      context.publishEvent(new OnRevokedEvent(this, leadership, leadership.role()));
+    } catch (RuntimeException e) {
+      log.error("a listener has failed at the end of the role {}", leadership.role(), e);
+    } finally {
+      leadership.hold().close();
+    }
+  }
+
+  @Override
+  public void stop() {
+    elections.forEach(LeaderElection::close);
+    elections = List.of();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return !elections.isEmpty();
+  }
+
+  private record Leadership(String role, LockHold hold, CompletableFuture<Void> ended)
+      implements Context {
+    @Override
+    public boolean isLeader() {
+      return !ended.isDone() && hold.isValid();
+    }
+
+    @Override
+    public void yield() {
+      ended.complete(null);
+    }
+
+    @Override
+    public String getRole() {
+      return role;
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.EventListener;
+import org.springframework.integration.leader.Context;
+import org.springframework.integration.leader.event.AbstractLeaderEvent;
+import org.springframework.integration.leader.event.OnGrantedEvent;
+import org.springframework.integration.leader.event.OnRevokedEvent;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/** A member and a client, neither with a state machine of its own. The build runs the test with Spring Boot 3 and 4. */
+@Timeout(120)
+final class LocksStarterTest {
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
+  static final class Service implements AutoCloseable {
+    final BlockingQueue<AbstractLeaderEvent> events = new LinkedBlockingQueue<>();
+    final LockRegistry registry;
+    final LockProvider jobs;
+    boolean hasLockedAtShutdown;
+
+    Service(LockRegistry registry, LockProvider jobs) {
+      this.registry = registry;
+      this.jobs = jobs;
+    }
+
+    @EventListener
+    void on(AbstractLeaderEvent event) {
+      events.add(event);
+    }
+
+    Optional<SimpleLock> lock(String job, Duration atLeast) {
+      return jobs.lock(new LockConfiguration(ClockProvider.now(), job, HOUR, atLeast));
+    }
+
+    @Override
+    public void close() throws InterruptedException {
+      hasLockedAtShutdown = registry.obtain("shutdown").tryLock(1, TimeUnit.MINUTES);
+    }
+  }
+
+  @Test
+  void memberAndClientShareLocksJobsAndLeadership(@TempDir Path dir) throws Exception {
+    String address;
+    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      address = "127.0.0.1:" + free.getLocalPort();
+    }
+    Service member;
+    Service client;
+    try (var first =
+        start("node-id=n1", "peers.n1=" + address, "data-dir=" + dir, "serve-clients=true")) {
+      member = first.getBean(Service.class);
+      Context leadership = member.events.take().getContext();
+      try (var second = start("servers=" + address)) {
+        client = second.getBean(Service.class);
+        assertLocksExclude(member, client);
+        assertJobsExclude(member, client);
+
+        assertThat(leadership.isLeader()).isTrue();
+        assertThat(client.events).isEmpty();
+        leadership.yield();
+        assertThat(leadership.isLeader()).isFalse();
+        assertThat(member.events.take()).isInstanceOf(OnRevokedEvent.class);
+        assertThat(client.events.take()).isInstanceOf(OnGrantedEvent.class);
+        client.lock("hourly", HOUR).orElseThrow().unlock();
+      }
+      assertThat(client.events.take()).isInstanceOf(OnRevokedEvent.class);
+      assertThat(member.events.take()).isInstanceOf(OnGrantedEvent.class);
+      assertThat(member.lock("hourly", HOUR)).as("lockAtLeastFor outlives the holder").isEmpty();
+    }
+    assertThat(List.of(member, client)).allMatch(service -> service.hasLockedAtShutdown);
+  }
+
+  private static void assertLocksExclude(Service first, Service second) throws Exception {
+    assertThat(first.registry.executeLocked(7, () -> second.registry.obtain("7").tryLock()))
+        .isFalse();
+    assertThat(second.registry.executeLocked("7", () -> first.registry.obtain(7).tryLock()))
+        .isFalse();
+  }
+
+  private static void assertJobsExclude(Service first, Service second) {
+    SimpleLock running = first.lock("job", Duration.ZERO).orElseThrow();
+    assertThat(second.lock("job", Duration.ZERO)).isEmpty();
+    running.extend(HOUR, Duration.ZERO).orElseThrow().unlock();
+    assertThat(second.lock("job", Duration.ZERO)).isPresent();
+  }
+
+  @Test
+  void overdueJobDoesNotUnlockItsSuccessor() {
+    JobLeases leases = new JobLeases.State();
+    leases.acquire("job", new JobLeases.Lease("slow", 10), 0);
+    assertThat(leases.acquire("job", new JobLeases.Lease("next", 20), 10)).isTrue();
+    leases.update("job", new JobLeases.Lease("slow", 11), 11);
+    assertThat(leases.acquire("job", new JobLeases.Lease("third", 30), 12)).isFalse();
+  }
+
+  private static ConfigurableApplicationContext start(String... properties) {
+    return new SpringApplicationBuilder(Service.class)
+        .web(WebApplicationType.NONE)
+        .run(
+            Stream.of(properties)
+                .map(property -> "--balsa.raft." + property)
+                .toArray(String[]::new));
+  }
+}
