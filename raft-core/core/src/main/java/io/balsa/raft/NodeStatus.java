@@ -6,6 +6,8 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.spi.Snapshot;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -24,6 +26,7 @@ import java.util.SortedSet;
  * @param matchIndex the index of the last entry that each peer is known to store; empty unless this node is the leader
  * @param missingVoters the initial voters of a new group that this node hasn't reached yet; empty once the node knows
  *     that the group has started
+ * @param snapshotTransfers the snapshots that this node is receiving, sending, or waiting to send
  */
 public record NodeStatus(
     NodeId self,
@@ -44,7 +47,8 @@ public record NodeStatus(
     EntryId membershipId,
     Membership committedMembership,
     SortedMap<NodeId, Long> matchIndex,
-    SortedSet<NodeId> missingVoters) {
+    SortedSet<NodeId> missingVoters,
+    List<Snapshot.Transfer> snapshotTransfers) {
 
   public boolean isLeader() {
     return role == Role.LEADER;

@@ -509,7 +509,8 @@ public final class RaftNode<R> implements AutoCloseable {
         status.membership().id(),
         status.committedMembership().membership(),
         status.matchIndex(),
-        status.missingVoters());
+        status.missingVoters(),
+        driver.snapshotTransfers());
   }
 
   /** Configures a node and its host. {@code transport}, {@code logStore} and {@code snapshotStore} are required. */

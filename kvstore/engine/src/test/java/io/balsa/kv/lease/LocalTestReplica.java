@@ -175,6 +175,7 @@ public final class LocalTestReplica implements Replica {
         EntryId.ZERO,
         Membership.NONE,
         new TreeMap<>(),
-        new TreeSet<>());
+        new TreeSet<>(),
+        List.of());
   }
 }

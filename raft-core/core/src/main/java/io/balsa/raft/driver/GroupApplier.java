@@ -114,8 +114,17 @@ final class GroupApplier<R> {
 
   private record GrantedRead(long index, PendingRead<?> read) {}
 
-  /** A captured state that will be sent to a peer. */
-  record Captured(SnapshotMeta meta, Snapshot snapshot) {}
+  /** A state that was captured for a transfer. */
+  record Captured(SnapshotMeta meta, Snapshot snapshot) {
+    /** Only logs a failure, which affects no state. */
+    void close() {
+      try {
+        snapshot.close();
+      } catch (RuntimeException e) {
+        logger.warn("can't release the state that was captured at {}", meta.last(), e);
+      }
+    }
+  }
 
   GroupApplier(
       GroupContext<R> context,

@@ -18,6 +18,7 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Deque;
@@ -250,6 +251,10 @@ public final class GroupDriver<R> {
 
   public Transport transport() {
     return host().peerSender().transport();
+  }
+
+  public List<Snapshot.Transfer> snapshotTransfers() {
+    return eventHandler.snapshotTransfers();
   }
 
   public GroupMetrics metrics() {

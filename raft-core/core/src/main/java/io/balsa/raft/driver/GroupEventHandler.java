@@ -25,6 +25,7 @@ import io.balsa.raft.protocol.RaftCore;
 import io.balsa.raft.protocol.Ready;
 import io.balsa.raft.protocol.Send;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final AppendSender appends;
   private final SnapshotSender snapshotSender;
   private final SnapshotReceiver snapshotReceiver;
+  private final SnapshotCleaner snapshotCleaner;
   private final PendingTransfers transfers;
   private final MemberKindCheck kindCheck;
   private final ClockSkewLog clockSkewLog;
@@ -72,6 +74,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
 
   /** The latest durable term; 0 until a blank node's admission is durable. Written by the log writer. */
   private volatile long durableTerm;
+
+  /** The batch that has reset the log to the last installed snapshot. */
+  private long resetPersistId;
 
   private long submittedPersistId;
 
@@ -112,7 +117,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.core = core;
     this.applier = applier;
     this.snapshotSender = snapshotSender;
-    this.snapshotReceiver = new SnapshotReceiver(context);
+    this.snapshotCleaner = new SnapshotCleaner(context, applier);
+    this.snapshotReceiver = new SnapshotReceiver(context, applier, snapshotCleaner);
     this.appends = new AppendSender(context);
     this.kindCheck = new MemberKindCheck(context);
     this.lostDisks = new LostDiskLog(context);
@@ -327,6 +333,14 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
+  /** Thread-safe. */
+  List<Snapshot.Transfer> snapshotTransfers() {
+    List<Snapshot.Transfer> all = new ArrayList<>();
+    snapshotReceiver.addStatus(all);
+    snapshotSender.addStatus(all);
+    return List.copyOf(all);
+  }
+
   void persistCommitHint() {
     core.persistCommitHint();
     commitHintDueAt = Long.MAX_VALUE;
@@ -369,6 +383,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     updatePeers(status);
     publishedStatus.publish(status, now);
     process(ready, outbox);
+    if (ready.install().isPresent()) {
+      resetPersistId = submittedPersistId;
+    }
+    snapshotCleaner.run(durablePersistId >= resetPersistId, now);
     monitoredPeers = core.monitoredPeers();
     if (status.quiescent() && !before.quiescent()) {
       cache().shrinkTo(0);
@@ -381,7 +399,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     deadline =
         Math.min(
             Math.min(
-                core.nextDeadline(),
+                Math.min(core.nextDeadline(), snapshotCleaner.nextDeadline()),
                 Math.min(transfers.nextDeadline(), snapshotReceiver.nextDeadline())),
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
@@ -560,6 +578,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     awaitsStart = false;
     applier.stop(reason);
     snapshotSender.stop();
+    snapshotReceiver.stop();
     context.proposals().stop(reason);
     context.changes().stop(reason);
     context.reads().stop(reason);

@@ -2,7 +2,9 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,6 +61,30 @@ final class GroupSnapshots {
 
   synchronized SnapshotStore.Writer create(SnapshotMeta meta) {
     return store.create(group, meta);
+  }
+
+  synchronized SnapshotStore.Writer receive(SnapshotMeta meta) {
+    return store.receive(group, meta);
+  }
+
+  synchronized Optional<InputStream> openPartial(long offset) {
+    return store.openPartial(group, offset);
+  }
+
+  boolean hasPartial() {
+    try (InputStream partial = openPartial(0).orElse(null)) {
+      return partial != null;
+    } catch (IOException e) {
+      throw new StorageException(group + ": can't close the partial snapshot", e);
+    }
+  }
+
+  synchronized void deletePartial() {
+    store.deletePartial(group);
+  }
+
+  synchronized void delete() {
+    store.delete(group);
   }
 
   /** Commits the snapshot, unless it is obsolete: duplicated chunks can restart the transfer of an old snapshot. */

@@ -140,8 +140,8 @@ final class LogCompaction {
     long start = host.now();
     try (captured;
         SnapshotStore.Writer writer = snapshots.create(meta)) {
-      ChunkStream.split(
-          captured, host.config().snapshotChunkBytes(), (chunk, last) -> writer.write(chunk));
+      new Chunker(host.config().snapshotChunkBytes())
+          .split(captured, chunk -> writer.write(chunk.bytes()));
       snapshots.commit(writer, meta);
       onDurable(meta.index(), start);
     } catch (StorageException.Retryable e) {

@@ -1,17 +1,17 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.protocol.Input;
-import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.Snapshot;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +29,12 @@ final class SnapshotReceiver {
    * the snapshot. After the last chunk, no other transfer can start until the reservation is released.
    *
    * A response contains the offset up to which the snapshot is written. The end of the last chunk is acknowledged only
-   * after the commit, so this acknowledgement tells the sender that the whole snapshot is durable. Offset 0 is never
-   * acknowledged before the commit, because an empty snapshot ends there.
+   * after the commit, so this acknowledgement tells the sender that the whole snapshot is durable. For an empty
+   * snapshot, this end is offset 0.
+   *
+   * The sender waits after the first chunk. Its acknowledgement lists the chunks that this node already has, in a partial
+   * snapshot or in its own state, and the sender replaces these chunks by their digests. So a transfer "resumes" as a
+   * new transfer, whose sender and snapshot may differ.
    *
    * Only the leader of the current term may start a transfer. The new transfer replaces an incomplete one. A transfer
    * continues even if the leader changes (see SnapshotSender), and the core tells the new leader about it. If no more
@@ -45,6 +49,9 @@ final class SnapshotReceiver {
 
   private static final Logger log = LoggerFactory.getLogger(SnapshotReceiver.class);
 
+  private final GroupContext<?> context;
+  private final GroupApplier<?> applier;
+  private final SnapshotCleaner cleaner;
   private final GroupId group;
   private final HostContext host;
   private final GroupSnapshots snapshots;
@@ -57,12 +64,22 @@ final class SnapshotReceiver {
    */
   private final long timeoutNanos;
 
-  private @Nullable Incoming current;
+  private volatile @Nullable Incoming current;
+  private volatile boolean stopped;
+
+  /** The download of the oldest unfinished transfer. Accessed only by the tasks of {@code writes}. */
+  private @Nullable SnapshotDownload download;
+
+  /** Whether the next transfer reuses nothing, because a local chunk was unusable. Accessed like {@code download}. */
+  private boolean distrustsLocalData;
 
   /** The time at which new transfers are accepted again. */
   private long pausedUntil;
 
-  SnapshotReceiver(GroupContext<?> context) {
+  SnapshotReceiver(GroupContext<?> context, GroupApplier<?> applier, SnapshotCleaner cleaner) {
+    this.context = context;
+    this.applier = applier;
+    this.cleaner = cleaner;
     this.group = context.group();
     this.host = context.host();
     this.snapshots = context.snapshots();
@@ -87,19 +104,36 @@ final class SnapshotReceiver {
     }
   }
 
-  /** If the current transfer has failed because the disk is full, ends it and ignores new transfers for some time. */
+  /** Ends the current transfer if it has failed. If the disk is full, ignores new transfers for some time. */
   private void abandonFailed(long nowNanos) {
-    if (current != null && current.diskWasFull) {
+    Incoming incoming = current;
+    if (incoming != null && incoming.hasFailed) {
       current = null;
       snapshots.release();
-      pausedUntil = nowNanos + FULL_DISK_PAUSE_NANOS;
+      pausedUntil = nowNanos + (incoming.diskWasFull ? FULL_DISK_PAUSE_NANOS : 0);
+    }
+  }
+
+  /** Adds the progress of the running transfer, if any. Thread-safe. */
+  void addStatus(List<Snapshot.Transfer> all) {
+    Incoming incoming = current;
+    if (incoming != null && !incoming.committed && !stopped) {
+      all.add(incoming.progress.current());
+    }
+  }
+
+  /** Ends the running transfer, whose partial snapshot remains. Thread-safe. */
+  void stop() {
+    stopped = true;
+    if (current != null) {
+      writes.add(this::closeDownload);
     }
   }
 
   /** Returns the last index of the incoming snapshot, or 0 if no transfer is active. */
   long incomingThrough(long nowNanos) {
     Incoming incoming = current;
-    if (incoming == null || incoming.reported || incoming.diskWasFull) {
+    if (incoming == null || incoming.reported || incoming.hasFailed) {
       return 0;
     }
     boolean isActive = nowNanos - incoming.lastChunkAt <= timeoutNanos;
@@ -110,6 +144,7 @@ final class SnapshotReceiver {
   void onReported() {
     if (current != null) {
       current.reported = true;
+      cleaner.onStored(current.meta);
     }
   }
 
@@ -125,12 +160,18 @@ final class SnapshotReceiver {
     abandonFailed(nowNanos);
     Incoming silent = current;
     if (silent != null && nowNanos >= nextDeadline()) {
-      current = null;
+      log.info(
+          "{}: the snapshot transfer from {} has stopped; keeping the received part for {} minutes",
+          group,
+          silent.from,
+          RetainedCaptures.RETENTION.toMinutes());
       writes.add(
           () -> {
-            silent.discard();
+            closeDownload();
             snapshots.release();
           });
+      current = null;
+      cleaner.onInterrupted(nowNanos);
     }
   }
 
@@ -147,11 +188,11 @@ final class SnapshotReceiver {
     if (request.offset() != 0 || request.term() < coreTerm) {
       // The start of the transfer is missing, for example after a restart of this node, or the
       // sender is no longer the leader.
-      respond(from, request.term(), request.transferId(), -1);
+      reject(from, request);
       return null;
     }
     if (active != null && !active.isComplete) {
-      writes.add(active::discard);
+      writes.add(this::closeDownload);
     } else if (!snapshots.tryReserve()) {
       return null; // the sender retries
     }
@@ -166,13 +207,14 @@ final class SnapshotReceiver {
           && incoming.early.size() < host.config().inflightChunksMax()) {
         incoming.early.put(request.offset(), request);
       }
-      if (incoming.committed || incoming.writtenOffset > 0) {
-        respond(incoming.from, incoming.term, incoming.id, incoming.writtenOffset);
+      if (incoming.committed || incoming.acceptedOffset > 0) {
+        acknowledge(incoming);
       }
-    } else if (!writes.isFull()) {
-      incoming.acceptedOffset += request.chunk().size();
+    } else if (!writes.isFull() && isExpected(incoming, request)) {
+      incoming.acceptedOffset = request.endOffset();
       incoming.isComplete = request.last();
-      writes.add(() -> write(incoming, request));
+      writes.add(
+          request.offset() == 0 ? () -> begin(incoming, request) : () -> write(incoming, request));
       InstallSnapshotRequest next = incoming.early.remove(incoming.acceptedOffset);
       if (next != null) {
         accept(incoming, next);
@@ -180,23 +222,55 @@ final class SnapshotReceiver {
     }
   }
 
+  /** Only the last chunk can be empty, and the second chunk follows the acknowledgement of the first. */
+  private static boolean isExpected(Incoming incoming, InstallSnapshotRequest request) {
+    return (request.last() || request.endOffset() > request.offset())
+        && (request.offset() == 0 || incoming.writtenOffset > 0);
+  }
+
+  private void begin(Incoming incoming, InstallSnapshotRequest first) {
+    if (stopped) {
+      return;
+    }
+    download = new SnapshotDownload(context, writes, incoming.meta);
+    if (first.last() || distrustsLocalData) {
+      distrustsLocalData = false;
+      write(incoming, first);
+    } else {
+      download.index(
+          applier,
+          Duration.ofNanos(timeoutNanos),
+          fingerprints -> {
+            incoming.fingerprints = fingerprints;
+            write(incoming, first);
+          });
+    }
+  }
+
   private void write(Incoming incoming, InstallSnapshotRequest request) {
-    if (!host.peerSender().isOpen() || incoming.diskWasFull) {
+    if (!host.peerSender().isOpen() || download == null) {
       return;
     }
     try {
-      SnapshotStore.Writer writer = incoming.writer();
-      Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_RECEIVED_CHUNK);
-      writer.write(request.chunk());
+      if (!download.write(request)) {
+        log.warn(
+            "{}: local data doesn't match the snapshot from {}; requesting all of it",
+            group,
+            incoming.from);
+        distrustsLocalData = true;
+        fail(incoming, request);
+        return;
+      }
       if (request.last()) {
-        Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_COMMIT);
-        snapshots.commit(writer, incoming.meta);
-        Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_COMMIT);
-        writer.close();
+        deleteDownload();
         incoming.committed = true;
       }
-      incoming.writtenOffset = request.offset() + request.chunk().size();
-      respond(incoming.from, incoming.term, incoming.id, incoming.writtenOffset);
+      if (request.offset() > 0) {
+        incoming.fingerprints = Bytes.EMPTY;
+      }
+      incoming.writtenOffset = request.endOffset();
+      incoming.progress.onWritten(request);
+      acknowledge(incoming);
       if (request.last()) {
         inbox.accept(new Input.SnapshotReceived(incoming.from, incoming.meta));
       }
@@ -206,18 +280,43 @@ final class SnapshotReceiver {
           group,
           incoming.from,
           e.getMessage());
-      incoming.discard();
       incoming.diskWasFull = true;
-      inbox.accept(new Input.TimePassed()); // The event loop ends the transfer.
-
-      respond(incoming.from, incoming.term, incoming.id, -1);
+      fail(incoming, request);
     } catch (RuntimeException | Error e) {
       host.failStop().fail(group + ": can't store a received snapshot", e);
     }
   }
 
-  private void respond(NodeId to, long term, long transferId, long nextOffset) {
-    host.peerSender().send(to, group, new InstallSnapshotResponse(term, transferId, nextOffset));
+  private void fail(Incoming incoming, InstallSnapshotRequest request) {
+    deleteDownload();
+    incoming.hasFailed = true;
+    inbox.accept(new Input.TimePassed()); // The event loop ends the transfer.
+    reject(incoming.from, request);
+  }
+
+  private void closeDownload() {
+    if (download != null) {
+      download.close();
+      download = null;
+    }
+  }
+
+  private void deleteDownload() {
+    closeDownload();
+    SnapshotDownload.cleanUp(context, snapshots::deletePartial);
+  }
+
+  private void acknowledge(Incoming incoming) {
+    var response =
+        new InstallSnapshotResponse(
+            incoming.term, incoming.id, incoming.writtenOffset, incoming.fingerprints);
+    host.peerSender().send(incoming.from, group, response);
+  }
+
+  private void reject(NodeId sender, InstallSnapshotRequest request) {
+    var response =
+        new InstallSnapshotResponse(request.term(), request.transferId(), -1, Bytes.EMPTY);
+    host.peerSender().send(sender, group, response);
   }
 
   /** An incoming transfer. Only the event loop accesses the fields, unless documented otherwise. */
@@ -226,6 +325,7 @@ final class SnapshotReceiver {
     private final long term;
     private final long id;
     private final SnapshotMeta meta;
+    private final TransferProgress progress;
 
     /** Chunks that have overtaken others, by offset. Dropping one would stall the sender for an election timeout. */
     private final Map<Long, InstallSnapshotRequest> early = new HashMap<>();
@@ -235,43 +335,19 @@ final class SnapshotReceiver {
     private boolean isComplete;
     private boolean reported;
 
-    /** The offset up to which the snapshot is written. Set by the pool thread. */
+    // The pool thread sets the remaining fields.
     private volatile long writtenOffset;
-
+    private volatile Bytes fingerprints = Bytes.EMPTY;
     private volatile boolean committed;
-
-    /** Whether the transfer has failed because the disk is full. Set by the pool thread. */
+    private volatile boolean hasFailed;
     private volatile boolean diskWasFull;
-
-    /** The writer of the snapshot; null before the first chunk. Accessed only on the pool thread. */
-    private SnapshotStore.@Nullable Writer writer;
 
     Incoming(NodeId from, InstallSnapshotRequest first) {
       this.from = from;
       this.term = first.term();
       this.id = first.transferId();
       this.meta = first.meta();
-    }
-
-    SnapshotStore.Writer writer() {
-      SnapshotStore.Writer open = writer;
-      if (open == null) {
-        open = snapshots.create(meta);
-        writer = open;
-      }
-      return open;
-    }
-
-    void discard() {
-      try {
-        if (writer != null) {
-          writer.close();
-        }
-      } catch (StorageException.Retryable e) {
-        log.warn("{}: can't delete an incomplete snapshot: {}", group, e.getMessage());
-      } catch (RuntimeException | Error e) {
-        host.failStop().fail(group + ": can't delete an incomplete snapshot", e);
-      }
+      this.progress = new TransferProgress(host, group, from, host.self());
     }
   }
 }

@@ -4,7 +4,6 @@ import io.balsa.raft.driver.SnapshotTransfer.AbortedException;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -15,9 +14,7 @@ import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -25,13 +22,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Sends one group's snapshots to lagging peers, one at a time per peer, in steps on a pool. Sends the stored snapshot if
- * it is recent enough, and otherwise captures a new one. For a durable state machine, always captures a new snapshot.
- * Thread-safe.
+ * it is recent enough, and otherwise captures a new one. A durable state machine is always captured. An interrupted
+ * transfer resumes with the same capture while the log still connects to it. Thread-safe.
  */
 final class SnapshotSender {
   /*
@@ -53,12 +51,14 @@ final class SnapshotSender {
   private final Executor pool;
   private final AtomicLong nextTransferId;
   private final Map<NodeId, SnapshotTransfer> active = new ConcurrentHashMap<>();
+  private final RetainedCaptures retained;
   private volatile boolean stopped;
 
   /** Creates a sender. {@code firstTransferId} must exceed all ids of previous incarnations. */
   SnapshotSender(GroupContext<?> context, GroupApplier<?> applier, long firstTransferId) {
     this.context = context;
     this.applier = applier;
+    this.retained = new RetainedCaptures(context);
     this.host = context.host();
     this.pool = step -> host.transfers().pool().execute(() -> context.executors().runAsBusy(step));
     this.nextTransferId = new AtomicLong(firstTransferId);
@@ -100,8 +100,13 @@ final class SnapshotSender {
     }
   }
 
+  void addStatus(List<Snapshot.Transfer> all) {
+    active.values().forEach(transfer -> all.add(transfer.status()));
+  }
+
   void stop() {
     stopped = true;
+    retained.stop();
     active.values().forEach(SnapshotTransfer::abort);
   }
 
@@ -133,10 +138,11 @@ final class SnapshotSender {
   private final class Producer {
     private final SendSnapshot send;
     private final SnapshotTransfer transfer;
-    private final int chunkBytes = host.config().snapshotChunkBytes();
-    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private InputStream content = InputStream.nullInputStream();
     private SnapshotMeta meta = SnapshotMeta.NONE;
     private long startedAt;
+    private GroupApplier.@Nullable Captured capture;
+    private boolean isResumed;
 
     Producer(SendSnapshot send, SnapshotTransfer transfer) {
       this.send = send;
@@ -151,23 +157,33 @@ final class SnapshotSender {
       try {
         step.run(completed.join());
       } catch (IOException | RuntimeException | Error e) {
-        report(
-            send.to(), e instanceof CompletionException && e.getCause() != null ? e.getCause() : e);
-        end(new Input.SnapshotFailed(send.to()));
+        Throwable cause =
+            e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
+        report(send.to(), cause);
+        boolean peerHasPart = isResumed || transfer.status().writtenBytes() > 0;
+        end(new Input.SnapshotFailed(send.to()), peerHasPart && cause instanceof AbortedException);
       }
     }
 
     void selectSnapshot() throws IOException {
       startedAt = host.now();
+      Optional<GroupApplier.Captured> earlier = retained.take(send.to());
+      if (earlier.isPresent()
+          && !send.toWitness()
+          && earlier.get().meta().index() >= send.atLeast()) {
+        isResumed = true;
+        sendCaptured(earlier.get());
+        return;
+      }
+      earlier.ifPresent(GroupApplier.Captured::close);
       boolean isDurable = context.stateMachine() instanceof DurableStateMachine<?>;
       Optional<GroupSnapshots.Opened> stored =
           isDurable || send.toWitness()
               ? Optional.empty()
               : context.snapshots().openCovering(send.atLeast());
       if (stored.isPresent()) {
-        resources.push(stored.get().content());
-        start(stored.get().meta());
-        pullChunk(new PushbackInputStream(stored.get().content()));
+        content = stored.get().content();
+        pullChunk(start(stored.get().meta(), 0));
       } else {
         after(applier.capture(send.toWitness()).exceptionally(this::abort), this::sendCaptured);
       }
@@ -177,70 +193,68 @@ final class SnapshotSender {
       throw new AbortedException("can't capture the state: " + cause);
     }
 
-    private void start(SnapshotMeta selected) {
+    private Chunker start(SnapshotMeta selected, long sizeBytes) {
       if (selected.index() < send.atLeast()) {
         throw new AbortedException(
             "the peer needs a newer snapshot, but this node has only applied entries up to "
                 + selected.last());
       }
       meta = selected;
-      transfer.start(selected);
+      transfer.start(selected, sizeBytes);
+      return new Chunker(host.config().snapshotChunkBytes());
     }
 
     private void sendCaptured(GroupApplier.Captured captured) throws IOException {
-      resources.push(captured.snapshot());
-      start(captured.meta());
-      Optional<InputStream> content = captured.snapshot().open();
-      if (content.isPresent()) {
-        resources.push(content.get());
-        pullChunk(new PushbackInputStream(content.get()));
+      capture = captured;
+      Chunker chunker = start(captured.meta(), captured.snapshot().sizeBytes());
+      Optional<InputStream> opened = captured.snapshot().open();
+      if (opened.isPresent()) {
+        content = opened.get();
+        pullChunk(chunker);
       } else {
-        ChunkStream.split(captured.snapshot(), chunkBytes, this::push);
+        chunker.split(captured.snapshot(), this::push);
       }
     }
 
     /** Called within {@link Snapshot#writeTo}, which can only be suspended by blocking its thread. */
-    private void push(Bytes chunk, boolean last) {
-      if (last) {
-        after(offer(chunk, true), stored -> onStored());
+    private void push(Chunker.Chunk chunk) {
+      if (chunk.last()) {
+        after(offer(chunk), stored -> onStored());
       } else {
-        host.runtime().join(offer(chunk, false));
+        host.runtime().join(offer(chunk));
       }
     }
 
-    private void pullChunk(PushbackInputStream content) throws IOException {
-      byte[] buffer = new byte[chunkBytes];
-      Bytes chunk = Bytes.wrap(buffer, 0, content.readNBytes(buffer, 0, chunkBytes));
-      // An empty last chunk would count as stored as soon as the chunk before it is acknowledged.
-      int next = content.read();
-      if (next < 0) {
-        after(offer(chunk, true), stored -> onStored());
-      } else {
-        content.unread(next);
-        after(offer(chunk, false), room -> pullChunk(content));
-      }
+    private void pullChunk(Chunker chunker) throws IOException {
+      Chunker.Chunk chunk = chunker.read(content);
+      after(offer(chunk), chunk.last() ? stored -> onStored() : room -> pullChunk(chunker));
     }
 
-    private CompletableFuture<Void> offer(Bytes chunk, boolean last) {
+    private CompletableFuture<Void> offer(Chunker.Chunk chunk) {
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_SENT_CHUNK);
-      return transfer.offer(chunk, last);
+      return transfer.offer(chunk);
     }
 
     private void onStored() {
       long nanos = host.now() - startedAt;
       context.metrics().report(to -> to.onSnapshotSent(send.to(), nanos));
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_SENT);
-      end(new Input.SnapshotSent(send.to(), meta));
+      end(new Input.SnapshotSent(send.to(), meta), false);
     }
 
-    private void end(Input outcome) {
+    private void close(AutoCloseable resource) {
+      try {
+        resource.close();
+      } catch (Exception | Error e) {
+        report(send.to(), e);
+      }
+    }
+
+    private void end(Input outcome, boolean isResumable) {
       transfer.abort();
-      for (AutoCloseable resource : resources) {
-        try {
-          resource.close();
-        } catch (Exception | Error e) {
-          report(send.to(), e);
-        }
+      close(content);
+      if (capture != null && !(isResumable && retained.retain(send.to(), capture))) {
+        close(capture.snapshot());
       }
       active.remove(send.to(), transfer);
       host.transfers().remove(transfer);

@@ -8,10 +8,13 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.Send.SendSnapshot;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Snapshot;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /**
  * The sliding window of one snapshot's transfer to one peer. Never blocks: the producer of the chunks offers one, and
@@ -31,13 +34,18 @@ final class SnapshotTransfer {
   private final long term;
   private final long id;
   private final HostContext host;
+  private final TransferProgress written;
   private final CompletableFuture<Void> admission = new CompletableFuture<>();
   private final Deque<InstallSnapshotRequest> unacknowledged = new ArrayDeque<>();
 
   private SnapshotMeta meta = SnapshotMeta.NONE;
   private State state = State.WITHOUT_SNAPSHOT;
+  private long totalBytes;
   private long offset;
   private long responses;
+
+  /** The sorted fingerprints of the peer's {@link LocalChunks}. */
+  private volatile long[] peerChunks = {};
 
   /** The future for which the producer waits. */
   private CompletableFuture<Void> progress = admission;
@@ -48,7 +56,7 @@ final class SnapshotTransfer {
     WITHOUT_SNAPSHOT,
     /** The next chunk is being read, or waits for the rate limit. */
     SENDING,
-    /** The window is full, or contains the last chunk. */
+    /** The window is full, or contains the first or the last chunk. */
     AWAITING_PEER,
     ABORTED
   }
@@ -68,6 +76,11 @@ final class SnapshotTransfer {
     this.term = send.term();
     this.id = id;
     this.host = host;
+    this.written = new TransferProgress(host, group, host.self(), peer);
+  }
+
+  Snapshot.Transfer status() {
+    return written.current();
   }
 
   long term() {
@@ -88,23 +101,35 @@ final class SnapshotTransfer {
    *
    * @throws AbortedException if the transfer was aborted, for example because this node has lost leadership
    */
-  synchronized void start(SnapshotMeta newMeta) {
+  synchronized void start(SnapshotMeta newMeta, long sizeBytes) {
     checkNotAborted();
     meta = newMeta;
+    totalBytes = Math.max(0, sizeBytes);
     state = State.SENDING;
   }
 
   /**
-   * Sends a chunk as soon as the rate limit allows it. The future completes when the window has room for the next chunk
-   * or, after the last one, when the peer has stored the snapshot. It can fail with an {@link AbortedException}.
+   * Sends a chunk, or its digest if the peer has it, as soon as the rate limit allows it. The future completes when the
+   * window has room for the next chunk or, after the last one, when the peer has stored the snapshot.
+   * It can fail with an {@link AbortedException}.
    *
    * @throws AbortedException if the transfer was aborted before
    */
-  synchronized CompletableFuture<Void> offer(Bytes chunk, boolean last) {
+  CompletableFuture<Void> offer(Chunker.Chunk chunk) {
+    if (peerChunks.length > 0) {
+      Bytes digest = LocalChunks.digest(chunk.bytes());
+      if (Arrays.binarySearch(peerChunks, LocalChunks.fingerprint(digest)) >= 0) {
+        return offer(digest, chunk.last(), chunk.bytes().size());
+      }
+    }
+    return offer(chunk.bytes(), chunk.last(), 0);
+  }
+
+  private synchronized CompletableFuture<Void> offer(Bytes chunk, boolean last, int reusedBytes) {
     checkNotAborted();
     InstallSnapshotRequest request =
-        new InstallSnapshotRequest(term, meta, id, offset, chunk, last);
-    offset += chunk.size();
+        new InstallSnapshotRequest(term, meta, id, offset, chunk, last, reusedBytes, totalBytes);
+    offset = request.endOffset();
     progress = new CompletableFuture<>();
     long delayNanos = host.transfers().rate().reserve(chunk.size()) - host.now();
     if (delayNanos > 0) {
@@ -128,7 +153,9 @@ final class SnapshotTransfer {
     timer.cancel();
     InstallSnapshotRequest newest = unacknowledged.peekLast();
     if (newest == null
-        || (!newest.last() && unacknowledged.size() < host.config().inflightChunksMax())) {
+        || (!newest.last()
+            && newest.offset() > 0
+            && unacknowledged.size() < host.config().inflightChunksMax())) {
       state = State.SENDING;
       progress.complete(null);
     } else {
@@ -161,8 +188,13 @@ final class SnapshotTransfer {
       return;
     }
     responses++;
-    while (!unacknowledged.isEmpty() && endOf(unacknowledged.getFirst()) <= response.nextOffset()) {
-      unacknowledged.removeFirst();
+    while (!unacknowledged.isEmpty()
+        && unacknowledged.getFirst().endOffset() <= response.nextOffset()) {
+      InstallSnapshotRequest acknowledged = unacknowledged.removeFirst();
+      written.onWritten(acknowledged);
+      if (acknowledged.offset() == 0) {
+        peerChunks = sorted(response.fingerprints());
+      }
     }
     if (state == State.AWAITING_PEER) {
       checkWindow(0);
@@ -193,8 +225,12 @@ final class SnapshotTransfer {
     progress.completeExceptionally(new AbortedException(reason));
   }
 
-  private static long endOf(InstallSnapshotRequest request) {
-    return request.offset() + request.chunk().size();
+  private static long[] sorted(Bytes fingerprints) {
+    int count = Math.min(fingerprints.size() / Long.BYTES, LocalChunks.CHUNKS_MAX);
+    return IntStream.range(0, count)
+        .mapToLong(i -> fingerprints.getLong(i * Long.BYTES))
+        .sorted()
+        .toArray();
   }
 
   private void checkNotAborted() {

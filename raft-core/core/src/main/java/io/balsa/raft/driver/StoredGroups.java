@@ -44,6 +44,7 @@ public final class StoredGroups {
   void recover() {
     host.logStore().groups().forEach((group, state) -> isDeleted.put(group, state.isTombstone()));
     deleted().forEach(host.snapshotStore()::delete);
+    deleted().forEach(host.snapshotStore()::deletePartial);
   }
 
   public SortedSet<GroupId> existing() {
@@ -74,6 +75,7 @@ public final class StoredGroups {
     isDeleted.put(group, true);
     try {
       host.snapshotStore().delete(group);
+      host.snapshotStore().deletePartial(group);
     } catch (StorageException e) {
       // The replica must not return while a power failure could bring its snapshot back.
       host.failStop().fail(group + ": can't delete the snapshots", e);

@@ -30,7 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot store that keeps one file per group, plus a temporary file while a new snapshot is being written.
+ * A snapshot store that keeps one file per group, plus temporary files while a new snapshot is written or received.
  *
  * <p>Any thread may call the store, but calls for the same group must not overlap. Never interrupt a thread during a
  * call, because an interrupt closes the file. Errors and corruption are reported as a {@link StorageException} with the
@@ -44,6 +44,8 @@ public final class FileSnapshotStore implements SnapshotStore {
    *   LOCK               locked while the store is open
    *   0.snapshot         the committed snapshot of group 0
    *   0.snapshot.tmp     its next snapshot, while it is being written
+   *   0.incoming         the same for a snapshot from a peer; remains if the transfer is interrupted
+   *   0.partial          an earlier 0.incoming, from which the next transfer copies
    *
    *      state of 0.snapshot                     cause                           action
    *   1  missing                                 no snapshot was committed       report none
@@ -53,6 +55,7 @@ public final class FileSnapshotStore implements SnapshotStore {
    *   4  no trailer, or wrong size               truncated after the commit      refuse to open it
    *   5  a chunk corrupt, moved or missing       corruption                      fail before returning a wrong byte
    *   6  0.snapshot.tmp exists                   a crash while writing           delete it
+   *   7  0.incoming or 0.partial exists          an interrupted transfer         read up to the first damage
    *
    * A commit writes 0.snapshot.tmp, calls fsync for this file, renames it to 0.snapshot, and calls fsync for the
    * directory. The rename replaces the previous snapshot atomically, so either the previous or the new snapshot exists
@@ -81,7 +84,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Opens or creates a store. Deletes the remains of uncommitted snapshots.
+   * Opens or creates a store. Deletes the remains of uncommitted snapshots, except partial snapshots.
    *
    * @throws StorageException if the directory can't be read or written, is in use, or has a different format
    */
@@ -145,13 +148,79 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public Writer create(GroupId group, SnapshotMeta meta) {
-    FileWriter writer = new FileWriter(group, meta);
+    return begin(group, new FileWriter(group, meta, false));
+  }
+
+  @Override
+  public Writer receive(GroupId group, SnapshotMeta meta) {
+    return begin(group, new FileWriter(group, meta, true));
+  }
+
+  private Writer begin(GroupId group, FileWriter writer) {
     FileWriter earlier = openWriters.put(group, writer);
     if (earlier != null) {
       earlier.discard();
     }
     writer.begin();
     return writer;
+  }
+
+  @Override
+  public Optional<InputStream> openPartial(GroupId group, long offset) {
+    Path file = partialFile(group);
+    try {
+      if (!openWriters.containsKey(group) && disk.exists(incomingFile(group))) {
+        keepBetterPartial(group);
+      }
+      if (!disk.exists(file)) {
+        return Optional.empty();
+      }
+      DataInputStream in = stream(disk.open(file, Disk.Access.READ));
+      try {
+        return Optional.of(
+            SnapshotInput.ofPartial(file, in, SnapshotLayout.readHeader(in), offset));
+      } catch (IOException damaged) {
+        in.close();
+        return Optional.of(InputStream.nullInputStream());
+      }
+    } catch (IOException e) {
+      throw failure(file, e);
+    }
+  }
+
+  /** Keeps the newer of two partial snapshots, unless its transfer was interrupted while it copied the older one. */
+  private void keepBetterPartial(GroupId group) throws IOException {
+    boolean isCopy;
+    try (DiskFile older = disk.open(partialFile(group), Disk.Access.READ);
+        DiskFile newer = disk.open(incomingFile(group), Disk.Access.READ)) {
+      isCopy =
+          newer.size() < older.size()
+              && SnapshotLayout.readHeader(stream(newer))
+                  .equals(SnapshotLayout.readHeader(stream(older)));
+    } catch (IOException missingOrDamaged) {
+      isCopy = false;
+    }
+    if (isCopy) {
+      disk.delete(incomingFile(group));
+    } else {
+      disk.rename(incomingFile(group), partialFile(group));
+    }
+  }
+
+  @Override
+  public void deletePartial(GroupId group) {
+    deleteIfExists(incomingFile(group));
+    deleteIfExists(partialFile(group));
+  }
+
+  private void deleteIfExists(Path file) {
+    try {
+      if (disk.exists(file)) {
+        disk.delete(file);
+      }
+    } catch (IOException e) {
+      throw failure(file, e);
+    }
   }
 
   @Override
@@ -216,6 +285,14 @@ public final class FileSnapshotStore implements SnapshotStore {
     return directory.resolve(group.value() + TEMPORARY_SUFFIX);
   }
 
+  private Path incomingFile(GroupId group) {
+    return directory.resolve(group.value() + ".incoming");
+  }
+
+  private Path partialFile(GroupId group) {
+    return directory.resolve(group.value() + ".partial");
+  }
+
   private static DataInputStream stream(DiskFile file) {
     return new DataInputStream(
         new BufferedInputStream(FileStreams.input(file), SnapshotLayout.CHUNK_BYTES_MAX));
@@ -263,17 +340,21 @@ public final class FileSnapshotStore implements SnapshotStore {
   private final class FileWriter implements Writer {
     private final GroupId group;
     private final SnapshotMeta meta;
+    private final boolean isReceived;
+    private final Path path;
     private @Nullable SnapshotOutput output;
     private long size;
 
-    private FileWriter(GroupId group, SnapshotMeta meta) {
+    private FileWriter(GroupId group, SnapshotMeta meta, boolean isReceived) {
+      this.isReceived = isReceived;
+      this.path = isReceived ? incomingFile(group) : temporaryFile(group);
       this.group = group;
       this.meta = meta;
     }
 
     private void begin() {
       try {
-        DiskFile file = disk.open(temporaryFile(group), Disk.Access.TRUNCATE);
+        DiskFile file = disk.open(path, Disk.Access.TRUNCATE);
         try {
           output = new SnapshotOutput(file, storeId, group, meta);
         } catch (IOException | RuntimeException e) {
@@ -281,7 +362,7 @@ public final class FileSnapshotStore implements SnapshotStore {
           throw e;
         }
       } catch (IOException e) {
-        throw failure(temporaryFile(group), e);
+        throw failure(path, e);
       }
     }
 
@@ -289,9 +370,12 @@ public final class FileSnapshotStore implements SnapshotStore {
     public void write(Bytes chunk) {
       try {
         output().write(chunk);
+        if (isReceived) {
+          output().flush();
+        }
         size += chunk.size();
       } catch (IOException e) {
-        throw failure(temporaryFile(group), e);
+        throw failure(path, e);
       }
     }
 
@@ -302,20 +386,19 @@ public final class FileSnapshotStore implements SnapshotStore {
 
     @Override
     public void commit() {
-      Path file = temporaryFile(group);
       try (SnapshotOutput finished = output()) {
         finished.finish();
       } catch (IOException e) {
-        throw failure(file, e);
+        throw failure(path, e);
       }
       try {
         Failpoints.at(RaftFailpoint.SNAPSHOT_FILE_BEFORE_RENAME);
-        disk.rename(file, committedFile(group));
+        disk.rename(path, committedFile(group));
         Failpoints.at(RaftFailpoint.SNAPSHOT_FILE_AFTER_RENAME);
         disk.force(directory);
       } catch (IOException e) {
         // Never retryable: it is unknown which of the two snapshots a restart would find.
-        throw new StorageException(file + " " + e.getMessage(), e);
+        throw new StorageException(path + " " + e.getMessage(), e);
       }
       output = null;
       openWriters.remove(group, this);
@@ -328,12 +411,8 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       discard();
       openWriters.remove(group, this);
-      try {
-        if (disk.exists(temporaryFile(group))) {
-          disk.delete(temporaryFile(group));
-        }
-      } catch (IOException e) {
-        throw failure(temporaryFile(group), e);
+      if (!isReceived) {
+        deleteIfExists(path);
       }
     }
 
@@ -345,7 +424,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         try {
           discarded.close();
         } catch (IOException e) {
-          throw failure(temporaryFile(group), e);
+          throw failure(path, e);
         }
       }
     }

@@ -31,6 +31,7 @@ final class SnapshotInput extends InputStream {
   private long fileOffset;
 
   private boolean isFinished;
+  private boolean isPartial;
 
   /** Creates an input. The stream must be positioned after the header. */
   SnapshotInput(Path file, DataInputStream in, Header header) {
@@ -38,6 +39,17 @@ final class SnapshotInput extends InputStream {
     this.in = in;
     this.header = header;
     this.fileOffset = header.sizeBytes();
+  }
+
+  /** Opens a file that was never finished, at an offset of its content. The content ends at the first damage. */
+  static SnapshotInput ofPartial(Path file, DataInputStream in, Header header, long offset)
+      throws IOException {
+    SnapshotInput input = new SnapshotInput(file, in, header);
+    input.isPartial = true;
+    input.chunks = offset / input.chunk.length; // All chunks but the last are full.
+    in.skipNBytes(input.chunks * (input.chunk.length + SnapshotLayout.CHUNK_OVERHEAD_BYTES));
+    input.skipNBytes(offset % input.chunk.length);
+    return input;
   }
 
   @Override
@@ -91,6 +103,10 @@ final class SnapshotInput extends InputStream {
       readChunk(nextSize);
       return true;
     } catch (IOException e) {
+      if (isPartial) {
+        isFinished = true;
+        return false;
+      }
       throw new IOException(file + " " + e.getMessage() + " (at offset " + fileOffset + ")", e);
     }
   }

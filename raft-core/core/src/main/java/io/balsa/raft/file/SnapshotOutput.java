@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 final class SnapshotOutput implements Closeable {
   private final DiskFile file;
   private final DataOutputStream out;
+  private final int headerBytes;
   private final int headerCrc;
   private final byte[] chunk = new byte[SnapshotLayout.CHUNK_BYTES_MAX];
 
@@ -34,6 +35,7 @@ final class SnapshotOutput implements Closeable {
             new BufferedOutputStream(FileStreams.output(file), 2 * SnapshotLayout.CHUNK_BYTES_MAX));
     byte[] header = SnapshotLayout.encodeHeader(storeId, group, meta);
     this.headerCrc = ByteBuffer.wrap(header).getInt(header.length - 4);
+    this.headerBytes = header.length;
     out.write(header);
   }
 
@@ -48,6 +50,16 @@ final class SnapshotOutput implements Closeable {
         writeChunk();
       }
     }
+  }
+
+  /** Makes all bytes readable after a crash of the process. The incomplete chunk is overwritten when it has grown. */
+  void flush() throws IOException {
+    out.flush();
+    ByteBuffer tail = ByteBuffer.allocate(filled + SnapshotLayout.CHUNK_OVERHEAD_BYTES);
+    tail.putInt(filled).put(chunk, 0, filled);
+    tail.putInt(SnapshotLayout.chunkCrc(headerCrc, chunks, chunk, filled));
+    file.writeFully(
+        tail.flip(), headerBytes + bytes + chunks * SnapshotLayout.CHUNK_OVERHEAD_BYTES);
   }
 
   /** Writes the last chunk and the trailer, and makes the file durable. */

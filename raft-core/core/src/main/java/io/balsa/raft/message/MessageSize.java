@@ -24,6 +24,9 @@ final class MessageSize {
     if (message instanceof Message.InstallSnapshotRequest request) {
       return ofChunk(request);
     }
+    if (message instanceof Message.InstallSnapshotResponse response) {
+      return (long) OVERHEAD_BYTES + response.fingerprints().size();
+    }
     return OVERHEAD_BYTES; // no other message has a payload
   }
 

@@ -241,7 +241,7 @@ public final class RaftConfig {
     private long keepEntries = 5_000;
     private long keepBytes;
     private int snapshotChunkBytes = 256 * KIB;
-    private int inflightChunksMax = 4;
+    private int inflightChunksMax = 6;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
     private int leaseClockDriftPpm;
     private Duration quiesceAfter = Duration.ofSeconds(10);
@@ -377,13 +377,16 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The size of the chunks in which a snapshot is sent. Default: 256 KiB. */
+    /**
+     * The maximum size of the chunks in which a snapshot is sent. A receiver reuses up to 131,072 chunks that it already
+     * has, if it has the same setting as the sender. Default: 256 KiB.
+     */
     public Builder snapshotChunkBytes(int value) {
       snapshotChunkBytes = value;
       return this;
     }
 
-    /** The maximum number of chunks of a snapshot in flight to one follower. Default: 4. */
+    /** The maximum number of chunks of a snapshot in flight to one follower. Default: 6. */
     public Builder inflightChunksMax(int value) {
       inflightChunksMax = value;
       return this;

@@ -32,6 +32,8 @@ final class FileSet implements Snapshot {
    *   | magic (8) | files (4) | name (UTF) | size (8) | bytes ... | CRC32C (4) | ...
    *   +-----------+-----------+-----------------------------------------------+-----
    *                             per file, ordered by name; the CRC covers name, size and bytes
+   *
+   * The magic is repeated after the last file.
    */
   private static final long MAGIC = 0x42414c5341465331L; // "BALSAFS1"
   private static final int HEADER_BYTES = 12;
@@ -77,7 +79,7 @@ final class FileSet implements Snapshot {
 
   @Override
   public long sizeBytes() {
-    return HEADER_BYTES + parts.stream().mapToLong(Part::encodedBytes).sum();
+    return HEADER_BYTES + Long.BYTES + parts.stream().mapToLong(Part::encodedBytes).sum();
   }
 
   @Override
@@ -112,6 +114,7 @@ final class FileSet implements Snapshot {
         new ByteArrayInputStream(
             ByteBuffer.allocate(HEADER_BYTES).putLong(MAGIC).putInt(parts.size()).array());
     private @Nullable InputStream file;
+    private boolean isAtEnd;
 
     @Override
     public int read() throws IOException {
@@ -136,6 +139,9 @@ final class FileSet implements Snapshot {
         crc.update(part.header());
         fields = new ByteArrayInputStream(part.header());
         file = new CheckedInputStream(Files.newInputStream(directory.resolve(part.name())), crc);
+      } else if (fields.available() == 0 && !isAtEnd) {
+        isAtEnd = true;
+        fields = new ByteArrayInputStream(ByteBuffer.allocate(Long.BYTES).putLong(MAGIC).array());
       }
       return fields.read(into, offset, length);
     }
@@ -169,6 +175,7 @@ final class FileSet implements Snapshot {
       check(part.size() >= 0, part.name() + " has the invalid size " + part.size());
       restoreFile(source, part, target.resolve(part.name()));
     }
+    check(source.readLong() == MAGIC, "it doesn't end after " + files + " files");
     force(target);
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.NodeId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -10,7 +11,7 @@ import java.util.function.Consumer;
 
 /**
  * A captured state. A background thread calls {@link #writeTo}, possibly several times, while the state machine
- * continues to apply entries. It then calls {@link #close}.
+ * continues to apply entries, or restores another snapshot. It then calls {@link #close}, possibly minutes later.
  */
 @FunctionalInterface
 public interface Snapshot extends AutoCloseable {
@@ -45,7 +46,8 @@ public interface Snapshot extends AutoCloseable {
   /**
    * Opens a stream with the bytes that {@link #writeTo} writes, if this snapshot can. Worthwhile for a large
    * {@link DurableStateMachine}: the node reads the stream as fast as a follower receives it, on changing threads, whereas
-   * {@code writeTo} occupies a thread for the whole transfer. The caller closes the stream before the snapshot.
+   * {@code writeTo} occupies a thread for the whole transfer. A follower also reads its own state this way, to find the
+   * parts that the leader needn't send. The caller may open several streams, and closes them before the snapshot.
    */
   default Optional<InputStream> open() throws IOException {
     return Optional.empty();
@@ -59,4 +61,13 @@ public interface Snapshot extends AutoCloseable {
   /** Releases the resources of the capture, such as a checkpoint directory. */
   @Override
   default void close() {}
+
+  /**
+   * The progress of a snapshot's transfer. All sizes are 0 until the receiver has written the first chunk.
+   *
+   * @param totalBytes the {@linkplain #sizeBytes size} of the snapshot, or 0 if unknown
+   * @param writtenBytes the bytes that the receiver has written
+   * @param reusedBytes the part of {@code writtenBytes} that wasn't sent, because the receiver already had it
+   */
+  record Transfer(NodeId from, NodeId to, long totalBytes, long writtenBytes, long reusedBytes) {}
 }

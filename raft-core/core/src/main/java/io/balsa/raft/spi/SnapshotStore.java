@@ -30,6 +30,26 @@ public interface SnapshotStore extends AutoCloseable {
   Writer create(GroupId group, SnapshotMeta meta);
 
   /**
+   * Like {@link #create}, for a snapshot from a peer. If the writer is closed or the process ends before the commit, the
+   * store may keep the written bytes as the group's <em>partial snapshot</em>. By default, it doesn't, and an aborted
+   * transfer starts from the beginning.
+   */
+  default Writer receive(GroupId group, SnapshotMeta meta) {
+    return create(group, meta);
+  }
+
+  /**
+   * Opens the partial snapshot, if any, at an offset in bytes. It must not change while a writer of the group is open.
+   * It may be truncated or corrupt, because the node verifies all bytes that it reuses.
+   */
+  default Optional<InputStream> openPartial(GroupId group, long offset) {
+    return Optional.empty();
+  }
+
+  /** Deletes the partial snapshot, if any. Called while the group has no open writer. Needn't be durable. */
+  default void deletePartial(GroupId group) {}
+
+  /**
    * Opens the snapshot that {@link #latest} returned. If the content is corrupt, the stream throws an
    * {@link java.io.IOException} instead of returning wrong bytes.
    *

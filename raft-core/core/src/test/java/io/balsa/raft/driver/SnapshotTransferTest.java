@@ -25,7 +25,12 @@ final class SnapshotTransferTest {
   private static final int CHUNKS_UNTIL_BREAK = 6;
 
   private static final RaftConfig CONFIG =
-      TestCluster.config().snapshotEveryEntries(50).keepEntries(10).snapshotChunkBytes(40).build();
+      TestCluster.config()
+          .snapshotEveryEntries(50)
+          .keepEntries(10)
+          .snapshotChunkBytes(60)
+          .inflightChunksMax(4)
+          .build();
 
   @Test
   void transferSurvivesLostAndDuplicatedMessages() {

@@ -119,7 +119,7 @@ final class LivenessTest {
 
   private static Message chunk(int bytes) {
     Bytes data = Bytes.wrap(new byte[bytes]);
-    return new Message.InstallSnapshotRequest(1, SnapshotMeta.NONE, 1, 0, data, true);
+    return new Message.InstallSnapshotRequest(1, SnapshotMeta.NONE, 1, 0, data, true, 0, 0);
   }
 
   private static void sendUntilHeard(ProxiedPair pair, Message message) {

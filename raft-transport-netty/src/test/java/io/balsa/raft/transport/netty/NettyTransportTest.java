@@ -54,7 +54,8 @@ final class NettyTransportTest {
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(1);
 
     Message chunk =
-        new Message.InstallSnapshotRequest(1, SnapshotMeta.NONE, 1, 0, Bytes.utf8("chunk"), true);
+        new Message.InstallSnapshotRequest(
+            1, SnapshotMeta.NONE, 1, 0, Bytes.utf8("chunk"), true, 0, 0);
     a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, chunk)));
     heard.awaitCount(r -> r.message().message().equals(chunk), 1);
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(2);

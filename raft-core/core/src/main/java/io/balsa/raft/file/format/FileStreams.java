@@ -40,6 +40,13 @@ public final class FileStreams {
     }
 
     @Override
+    public long skip(long count) throws IOException {
+      long skipped = Math.max(0, Math.min(count, file.size() - offset));
+      offset += skipped;
+      return skipped;
+    }
+
+    @Override
     public void close() throws IOException {
       file.close();
     }

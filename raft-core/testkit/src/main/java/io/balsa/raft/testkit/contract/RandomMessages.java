@@ -74,7 +74,8 @@ public final class RandomMessages {
       case 13 -> new Message.ReadIndexRequest(number(), random.nextLong());
       case 14 -> new Message.ReadIndexResponse(number(), random.nextLong(), number());
       case 15 -> snapshotChunk();
-      case 16 -> new Message.InstallSnapshotResponse(number(), random.nextLong(), number() - 1);
+      case 16 ->
+          new Message.InstallSnapshotResponse(number(), random.nextLong(), number() - 1, bytes());
       case 17 -> new Message.HostHeartbeat(random.nextLong(), random.nextBoolean());
       default -> throw new AssertionError("there is no kind " + kind);
     };
@@ -116,7 +117,14 @@ public final class RandomMessages {
     SnapshotMeta meta =
         new SnapshotMeta(last, new MembershipEntry(changed, membership()), number());
     return new Message.InstallSnapshotRequest(
-        number(), meta, random.nextLong(), number(), bytes(), random.nextBoolean());
+        number(),
+        meta,
+        random.nextLong(),
+        number(),
+        bytes(),
+        random.nextBoolean(),
+        count(),
+        number());
   }
 
   private Membership membership() {

@@ -326,7 +326,8 @@ final class ScenarioNode implements NodeView {
     cluster.send(
         this,
         send.to(),
-        new Message.InstallSnapshotRequest(send.term(), meta, meta.index(), 0, Bytes.EMPTY, true));
+        new Message.InstallSnapshotRequest(
+            send.term(), meta, meta.index(), 0, Bytes.EMPTY, true, 0, 0));
   }
 
   /** Receives a message. The driver handles snapshot messages, and the core handles all others. */
@@ -340,7 +341,8 @@ final class ScenarioNode implements NodeView {
       cluster.send(
           this,
           envelope.from(),
-          new Message.InstallSnapshotResponse(request.term(), request.transferId(), 0));
+          new Message.InstallSnapshotResponse(
+              request.term(), request.transferId(), 0, Bytes.EMPTY));
       step(new Input.SnapshotReceived(envelope.from(), request.meta()));
     } else if (running && envelope.message() instanceof Message.InstallSnapshotResponse response) {
       SnapshotMeta sent = Objects.requireNonNull(sentSnapshots.get(response.transferId()));

@@ -98,6 +98,8 @@ public enum Coverage {
   SNAPSHOT_SENT,
   SNAPSHOT_FAILED,
   SNAPSHOT_CUT,
+  /** A transfer has copied a chunk from a partial snapshot. */
+  SNAPSHOT_RESUMED,
   SNAPSHOTS_AT_ONCE,
   /** A snapshot from a leader arrived after that leader's term had ended. */
   SNAPSHOT_OUTLIVED_LEADER,

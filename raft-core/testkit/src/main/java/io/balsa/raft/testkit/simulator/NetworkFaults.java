@@ -149,7 +149,7 @@ final class NetworkFaults<S extends StateMachine<?>> {
         });
   }
 
-  /** Cuts the link of the next snapshot transfer, in either direction. */
+  /** Cuts the link of the next snapshot transfer, in either direction, and sometimes until the sender gives up. */
   void cutSnapshot() {
     simulation
         .sent()
@@ -158,7 +158,7 @@ final class NetworkFaults<S extends StateMachine<?>> {
                 cut(
                     Coverage.SNAPSHOT_CUT,
                     List.of(phase.random().nextBoolean() ? link : link.reversed()),
-                    phase.between(50, 3_000)));
+                    phase.between(50, phase.random().nextBoolean() ? 3_000 : 15_000)));
   }
 
   void reportFalseFailure() {

@@ -4,6 +4,8 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.World;
 import java.io.InputStream;
 import java.util.Optional;
 
@@ -28,7 +30,28 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
   @Override
   public Writer create(GroupId group, SnapshotMeta meta) {
-    Writer writer = store.create(group, meta);
+    return observe(group, meta, store.create(group, meta));
+  }
+
+  @Override
+  public Writer receive(GroupId group, SnapshotMeta meta) {
+    return observe(group, meta, store.receive(group, meta));
+  }
+
+  @Override
+  public Optional<InputStream> openPartial(GroupId group, long offset) {
+    if (offset > 0) {
+      life.simulation().reached(Coverage.SNAPSHOT_RESUMED);
+    }
+    return store.openPartial(group, offset);
+  }
+
+  @Override
+  public void deletePartial(GroupId group) {
+    store.deletePartial(group);
+  }
+
+  private Writer observe(GroupId group, SnapshotMeta meta, Writer writer) {
     return group.equals(GroupId.DEFAULT) ? new ObservedWriter(life, writer, meta) : writer;
   }
 
@@ -39,7 +62,22 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
   @Override
   public void delete(GroupId group) {
+    if (group.equals(GroupId.DEFAULT) && life.node().isRunning()) {
+      life.observe(this::checkRedundant);
+    }
     store.delete(group);
+  }
+
+  private void checkRedundant() {
+    SimNode<?> node = life.node();
+    long durable = Math.min(node.durableLog().lastIndex(), node.states().flushedIndex());
+    if (!node.isWitness() && node.storedSnapshotIndex() > durable) {
+      throw new PropertyViolation(
+          "SnapshotCoversBase",
+          "%s deletes its snapshot of index %d, but its log or state is durable only through %d"
+              .formatted(node.id(), node.storedSnapshotIndex(), durable));
+    }
+    node.setSnapshotIndex(0);
   }
 
   @Override
@@ -66,6 +104,9 @@ final class ObservedSnapshotStore implements SnapshotStore {
       boolean isReceived = meta.index() > life.node().appliedIndex();
       life.pass(isReceived ? CrashPoint.SNAPSHOT_ARRIVED : CrashPoint.SNAPSHOT_CAPTURED);
       writer.commit();
+      if (isReceived && meta.index() % 4 == 0 && !life.simulation().network().isCalm()) {
+        life.process().stall("balsa-log", 200 * World.MILLI); // The restore overtakes the reset.
+      }
       life.node().setSnapshotIndex(meta.index());
       life.pass(
           isReceived

@@ -67,7 +67,8 @@ final class SentMessages {
     } else if (message.message() instanceof Message.ProposeRequest) {
       proposals.put(from.linkTo(to), sent);
       maybeReplayLater(sent, Coverage.PROPOSAL_REPLAYED);
-    } else if (message.message() instanceof Message.InstallSnapshotRequest) {
+    } else if (message.message() instanceof Message.InstallSnapshotRequest chunk
+        && (chunk.last() || random.nextInt(4) == 0)) {
       onChunk.accept(from.linkTo(to));
       onChunk = link -> {};
     }

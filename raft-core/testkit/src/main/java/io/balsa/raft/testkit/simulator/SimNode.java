@@ -132,6 +132,10 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
     return isWitness() ? Long.MAX_VALUE : Math.max(snapshotIndex, states.flushedIndex());
   }
 
+  long storedSnapshotIndex() {
+    return snapshotIndex;
+  }
+
   void setSnapshotIndex(long index) {
     snapshotIndex = index;
   }

@@ -170,7 +170,7 @@ final class RareCallsTest {
     leader.send(chunk(a, term + 1, 7, 200, 0));
 
     assertThat(leader.received(Message.InstallSnapshotResponse.class))
-        .endsWith(new Message.InstallSnapshotResponse(term + 1, 7, 8));
+        .endsWith(new Message.InstallSnapshotResponse(term + 1, 7, 8, Bytes.EMPTY));
   }
 
   @Test
@@ -198,14 +198,16 @@ final class RareCallsTest {
     SnapshotMeta meta =
         new SnapshotMeta(
             new EntryId(1, lastIndex), new MembershipEntry(EntryId.ZERO, a.status().membership()));
-    return new Message.InstallSnapshotRequest(term, meta, id, offset, Bytes.ofLong(1), false);
+    return new Message.InstallSnapshotRequest(term, meta, id, offset, Bytes.ofLong(1), false, 0, 0);
   }
 
   /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
   private List<Long> sendChunks(RaftNode<?> a, long... offsets) {
     Peer peer = new Peer(B);
+    peer.send(chunk(a, a.status().term(), 1, 1, offsets[0])); // A sender waits after this one.
     peer.send(
         LongStream.of(offsets)
+            .skip(1)
             .mapToObj(offset -> chunk(a, a.status().term(), 1, 1, offset))
             .toArray(Message[]::new));
     return peer.received(Message.InstallSnapshotResponse.class)

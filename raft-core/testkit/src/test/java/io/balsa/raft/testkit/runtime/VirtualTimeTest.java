@@ -241,7 +241,7 @@ final class VirtualTimeTest {
     runtime.advance(MINUTE);
     assertThat(machine.openCaptures).isOne();
     network.isolate(B);
-    runtime.advance(MINUTE);
+    runtime.advance(MINUTE.multipliedBy(6));
     assertThat(machine.openCaptures).isZero();
   }
 

@@ -171,13 +171,18 @@ final class MessageDecoder {
         w.getTransferId(),
         atLeast0(w.getOffset(), "offset"),
         PayloadBytes.fromWire(w.getChunk()),
-        w.getLast());
+        w.getLast(),
+        (int) atLeast0(w.getReusedBytes(), "reused_bytes"),
+        atLeast0(w.getTotalBytes(), "total_bytes"));
   }
 
   private static Message installSnapshotResponse(WireInstallSnapshotResponse w)
       throws WireFormatException {
     return new Message.InstallSnapshotResponse(
-        term(w.getTerm()), w.getTransferId(), nextOffset(w.getNextOffset()));
+        term(w.getTerm()),
+        w.getTransferId(),
+        nextOffset(w.getNextOffset()),
+        PayloadBytes.fromWire(w.getFingerprints()));
   }
 
   private static Message hostHeartbeat(WireHostHeartbeat w) {

@@ -172,7 +172,9 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
             .setTransferId(m.transferId())
             .setOffset(m.offset())
             .setChunk(PayloadBytes.toWire(m.chunk()))
-            .setLast(m.last()));
+            .setLast(m.last())
+            .setReusedBytes(m.reusedBytes())
+            .setTotalBytes(m.totalBytes()));
   }
 
   @Override
@@ -181,7 +183,8 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
         WireInstallSnapshotResponse.newBuilder()
             .setTerm(m.term())
             .setTransferId(m.transferId())
-            .setNextOffset(m.nextOffset()));
+            .setNextOffset(m.nextOffset())
+            .setFingerprints(PayloadBytes.toWire(m.fingerprints())));
   }
 
   @Override

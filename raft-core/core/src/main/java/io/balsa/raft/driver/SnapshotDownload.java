@@ -1,0 +1,145 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.driver.GroupApplier.Captured;
+import io.balsa.raft.failpoint.Failpoints;
+import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.message.Message.InstallSnapshotRequest;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Assembles one incoming snapshot from received and local chunks. Used only by the tasks of the receiver's queue. */
+final class SnapshotDownload {
+  private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
+
+  private final GroupContext<?> context;
+  private final SerialQueue queue;
+  private final SnapshotMeta meta;
+  private final LocalChunks local;
+  private final CompletableFuture<Optional<Captured>> ownState = new CompletableFuture<>();
+  private SnapshotStore.@Nullable Writer writer;
+  private boolean isClosed;
+
+  SnapshotDownload(GroupContext<?> context, SerialQueue queue, SnapshotMeta meta) {
+    this.context = context;
+    this.queue = queue;
+    this.meta = meta;
+    this.local = new LocalChunks(context.host().config().snapshotChunkBytes());
+  }
+
+  /**
+   * Indexes the partial snapshot and, if it can be captured within the timeout, this node's durable state. Then passes
+   * the fingerprints to {@code onIndexed}, unless the download was closed.
+   */
+  void index(GroupApplier<?> applier, Duration timeout, Consumer<Bytes> onIndexed) {
+    local.add(context.snapshots()::openPartial);
+    if (context.stateMachine() instanceof DurableStateMachine && applier.appliedIndex() > 0) {
+      local.add(this::openOwnState);
+      var timer = context.host().timers().schedule(timeout, () -> onCaptured(null));
+      var unused =
+          applier
+              .capture(false)
+              .whenComplete(
+                  (captured, failure) -> {
+                    timer.cancel();
+                    onCaptured(captured);
+                  });
+    } else {
+      onCaptured(null);
+    }
+    var unused = ownState.thenRun(() -> queue.add(() -> indexNext(onIndexed)));
+  }
+
+  /** Called on any thread. Only the first call counts. */
+  private void onCaptured(@Nullable Captured captured) {
+    if (!ownState.complete(Optional.ofNullable(captured)) && captured != null) {
+      captured.close();
+    }
+  }
+
+  private Optional<InputStream> openOwnState(long offset) throws IOException {
+    Optional<Captured> captured = ownState.getNow(Optional.empty());
+    Optional<InputStream> content =
+        captured.isPresent() ? captured.get().snapshot().open() : Optional.empty();
+    if (content.isPresent()) {
+      try {
+        content.get().skipNBytes(offset);
+      } catch (IOException | RuntimeException e) {
+        content.get().close();
+        throw e;
+      }
+    }
+    return content;
+  }
+
+  private void indexNext(Consumer<Bytes> onIndexed) {
+    if (isClosed) {
+      return;
+    }
+    try {
+      if (local.indexNext()) {
+        // Through the pool's queue, so that a large state doesn't delay other groups' log reads.
+        context.executors().read(() -> queue.add(() -> indexNext(onIndexed)));
+      } else {
+        onIndexed.accept(local.fingerprints());
+      }
+    } catch (RuntimeException | Error e) {
+      context.failStop().fail(context.group() + ": can't prepare to receive a snapshot", e);
+    }
+  }
+
+  /** Writes a chunk, and commits the snapshot after the last one. Returns false if a reused chunk is unavailable. */
+  boolean write(InstallSnapshotRequest request) {
+    Optional<Bytes> chunk =
+        request.reusedBytes() == 0
+            ? Optional.of(request.chunk())
+            : local.read(request.chunk(), request.reusedBytes());
+    if (chunk.isEmpty()) {
+      return false;
+    }
+    if (writer == null) {
+      writer = context.snapshots().receive(meta);
+    }
+    Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_RECEIVED_CHUNK);
+    writer.write(chunk.get());
+    if (request.last()) {
+      Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_COMMIT);
+      context.snapshots().commit(writer, meta);
+      Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_COMMIT);
+    }
+    return true;
+  }
+
+  /** Releases all resources. The written bytes remain as a partial snapshot, unless they were committed. */
+  void close() {
+    isClosed = true;
+    cleanUp(context, local::close);
+    onCaptured(null);
+    ownState.getNow(Optional.empty()).ifPresent(Captured::close);
+    if (writer != null) {
+      cleanUp(context, writer::close);
+    }
+  }
+
+  /** Closes or deletes stored data, and handles all failures. */
+  static void cleanUp(GroupContext<?> context, Runnable step) {
+    try {
+      step.run();
+    } catch (StorageException.Retryable e) {
+      log.warn("{}: can't clean up a received snapshot: {}", context.group(), e.getMessage());
+    } catch (RuntimeException | Error e) {
+      context.host().failStop().fail(context.group() + ": can't clean up a received snapshot", e);
+    }
+  }
+}
