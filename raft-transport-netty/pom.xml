@@ -18,6 +18,8 @@
     <maven.test.skip>false</maven.test.skip>
     <!-- Frameworks determine the version of Netty for the whole application. The oldest one is Quarkus 3.33's. -->
     <oldest.netty.version>4.1.133.Final</oldest.netty.version>
+    <!-- Code of this protoc runs on protobuf 3.25, which gRPC brings, and from 4.28 on (decision 23). -->
+    <protoc.version>3.25.1</protoc.version>
   </properties>
 
   <dependencies>
@@ -95,11 +97,40 @@
           </execution>
         </executions>
       </plugin>
-      <!-- ApplicationTest runs an application with these versions. -->
+      <!--
+        Classes that are compiled against protobuf 4 don't link with 3.25. The dependency remains the newest version, because an older
+        one could displace the version that an application's own messages need.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--patch-module=com.google.protobuf=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <execution>
+            <id>oldest-protobuf</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifact>com.google.protobuf:protobuf-java:${protoc.version}</artifact>
+              <outputDirectory>${project.build.directory}/oldest-protobuf</outputDirectory>
+            </configuration>
+          </execution>
+          <!-- ApplicationTest runs an application with these versions. -->
           <execution>
             <id>oldest-libraries</id>
             <phase>process-test-resources</phase>
@@ -108,7 +139,7 @@
             </goals>
             <configuration>
               <skip>${maven.test.skip}</skip>
-              <outputDirectory>${project.build.directory}/oldest-libraries</outputDirectory>
+              <outputDirectory>${project.build.directory}/oldest-netty</outputDirectory>
               <artifactItems>
                 <artifactItem>
                   <groupId>io.netty</groupId>
@@ -159,7 +190,8 @@
                 <artifactItem>
                   <groupId>com.google.protobuf</groupId>
                   <artifactId>protobuf-java</artifactId>
-                  <version>${protoc.version}</version>
+                  <version>3.24.4</version>
+                  <outputDirectory>${project.build.directory}/too-old-protobuf</outputDirectory>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -50,6 +50,7 @@ enum SocketTypes {
   private static final ByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
   static SocketTypes best() {
+    LibraryCheck.run();
     return Epoll.isAvailable() ? EPOLL : NIO;
   }
 

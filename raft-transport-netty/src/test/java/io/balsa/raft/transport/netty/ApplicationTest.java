@@ -50,9 +50,6 @@ final class ApplicationTest {
           Epoll.class,
           UnixChannel.class);
 
-  /** The build copies the oldest supported versions of Netty and protobuf to this directory. */
-  private static final Path OLDEST_LIBRARIES = Path.of("target/oldest-libraries");
-
   @Test
   void applicationRunsAsModuleWithoutFlags(@TempDir Path application) throws Exception {
     String modulePath = join(Stream.concat(BALSA.stream(), LIBRARIES.stream()));
@@ -91,18 +88,32 @@ final class ApplicationTest {
   /** Frameworks determine the versions of Netty and protobuf for the whole application. */
   @Test
   void applicationRunsWithOldestLibrariesOfFrameworks() throws Exception {
-    String classPath =
-        String.join(
-            File.pathSeparator,
-            join(Stream.of(Application.class, Logger.class)),
-            join(BALSA.stream()),
-            OLDEST_LIBRARIES + "/*");
-
-    assertThat(run("--class-path", classPath, Application.class.getName()))
+    assertThat(run("--class-path", classPathWith("oldest-protobuf"), Application.class.getName()))
         .isEqualToIgnoringNewLines("null: hello");
   }
 
-  private static String run(String... arguments) throws Exception {
+  @Test
+  void startFailsWithOlderProtobufAndNamesTheVersionToUse() throws Exception {
+    String classPath = classPathWith("too-old-protobuf");
+    Process process = java("--class-path", classPath, Application.class.getName()).start();
+
+    assertThat(process.getErrorStream())
+        .asString(StandardCharsets.UTF_8)
+        .contains("set com.google.protobuf:protobuf-java to 3.25.x, or to 4.28.0 or newer");
+    assertThat(process.waitFor()).isNotZero();
+  }
+
+  /** The build copies old versions of Netty and protobuf to these directories. */
+  private static String classPathWith(String protobuf) {
+    return String.join(
+        File.pathSeparator,
+        join(Stream.of(Application.class, Logger.class)),
+        join(BALSA.stream()),
+        "target/oldest-netty/*",
+        "target/" + protobuf + "/*");
+  }
+
+  private static ProcessBuilder java(String... arguments) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(ProcessHandle.current().info().command().orElseThrow());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
@@ -111,8 +122,11 @@ final class ApplicationTest {
         FreePorts.forNodes(NodeId.of("n1"), NodeId.of("n2")).values()) {
       command.add(String.valueOf(address.getPort()));
     }
-    Process process =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    return new ProcessBuilder(command);
+  }
+
+  private static String run(String... arguments) throws Exception {
+    Process process = java(arguments).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).isZero();
     return output;
