@@ -68,6 +68,7 @@ public final class EmbeddedMember implements AutoCloseable {
   }
 
   static EmbeddedMember start(List<String> args, MemberEnvironment environment) {
+    LibraryCheck.run();
     // The heap belongs to the application. If the flag is given, too, the last value counts.
     List<String> all = new ArrayList<>(List.of("--balsa-memory=" + MEMORY_BYTES_DEFAULT));
     all.addAll(args);

@@ -26,6 +26,7 @@ import io.prometheus.metrics.instrumentation.jvm.JvmRuntimeInfoMetric;
 import io.prometheus.metrics.instrumentation.jvm.JvmThreadsMetrics;
 import io.prometheus.metrics.instrumentation.jvm.ProcessMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.PrometheusNaming;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -33,9 +34,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The Prometheus metrics of a member. As in etcd, the names of some gauges end in {@code _total}. Thread-safe. */
 public final class MemberMetrics {
+  private static final Logger log = LoggerFactory.getLogger(MemberMetrics.class);
   private static final List<AlarmType> ALARMS = List.of(AlarmType.NOSPACE, AlarmType.CORRUPT);
 
   private final PrometheusRegistry registry;
@@ -64,6 +68,7 @@ public final class MemberMetrics {
     calls = new CallMetrics(registry, isExtensive);
     leaderChanges =
         Counter.builder()
+            .withoutExemplars()
             .name("etcd_server_leader_changes_seen_total")
             .help("Number of leader changes.")
             .register(registry);
@@ -355,6 +360,11 @@ public final class MemberMetrics {
   }
 
   private void gauge(String name, String help, DoubleSupplier value) {
+    // An embedding application may have an older client, which reserves _total for counters.
+    if (name.endsWith("_total") && !PrometheusNaming.isValidMetricName(name)) {
+      log.warn("omitting {}: set io.prometheus:prometheus-metrics-bom to 1.7.0 or newer", name);
+      return;
+    }
     GaugeWithCallback.builder()
         .name(name)
         .help(help)
@@ -364,6 +374,7 @@ public final class MemberMetrics {
 
   private void labelled(String name, String help, String label, String value) {
     Gauge.builder()
+        .withoutExemplars()
         .name(name)
         .help(help)
         .labelNames(label)

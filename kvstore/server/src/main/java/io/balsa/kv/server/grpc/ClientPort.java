@@ -9,7 +9,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -159,8 +158,7 @@ public final class ClientPort implements AutoCloseable {
   }
 
   private static EventLoopGroup eventLoops(int threads, String name) {
-    return new MultiThreadIoEventLoopGroup(
-        threads, new DefaultThreadFactory(name, true), ReservedPort.ioHandlers());
+    return ReservedPort.eventLoops(threads, new DefaultThreadFactory(name, true));
   }
 
   /** Rejects new connections and calls; calls in flight continue. */

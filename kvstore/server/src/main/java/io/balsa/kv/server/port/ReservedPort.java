@@ -5,13 +5,13 @@ import io.balsa.raft.transport.netty.SocketFiles;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
-import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
@@ -25,6 +25,7 @@ import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -84,9 +85,12 @@ public final class ReservedPort implements AutoCloseable {
     return String.valueOf(e.getMessage()).replaceFirst("^bind\\(\\.\\.\\) .*\\): ", "");
   }
 
-  /** Returns the I/O handlers for event loops that serve these sockets: epoll if it is available, otherwise NIO. */
-  public static IoHandlerFactory ioHandlers() {
-    return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+  /** Creates event loops that serve these sockets: with epoll if it is available, otherwise with NIO. */
+  @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacements.
+  public static EventLoopGroup eventLoops(int threads, ThreadFactory factory) {
+    return Epoll.isAvailable()
+        ? new EpollEventLoopGroup(threads, factory)
+        : new NioEventLoopGroup(threads, factory);
   }
 
   private static ReservedPort bindForEpoll(InetSocketAddress address, boolean reusePort)

@@ -1,0 +1,68 @@
+package io.balsa.kv.embedded;
+
+import com.google.gson.Strictness;
+import com.google.protobuf.util.JsonFormat;
+import io.balsa.kv.model.StartupException;
+import io.balsa.kv.proto.PutRequest;
+import io.grpc.StatusOr;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.prometheus.metrics.expositionformats.ExpositionFormats;
+import java.net.URL;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.rocksdb.RocksDB;
+
+/**
+ * Refuses libraries of the application that a member can't use. It tries the libraries instead of reading their
+ * versions, which repackaged jars lose. The transport checks Netty.
+ */
+final class LibraryCheck {
+  private static final String REFUSAL = "the store can't use the application's libraries: ";
+  private static final int ROCKSDB_MAJOR_MIN = 11;
+
+  private LibraryCheck() {}
+
+  static void run() {
+    refuseShadedBesidePlain();
+    require("com.google.code.gson:gson to 2.11.0", () -> Strictness.STRICT);
+    require(
+        "com.google.protobuf:protobuf-bom to 4.33.2",
+        () -> JsonFormat.printer().print(PutRequest.getDefaultInstance()));
+    require(
+        "io.grpc:grpc-bom to 1.81.0",
+        () ->
+            List.of(
+                StatusOr.class,
+                NettyServerBuilder.forPort(0),
+                InProcessServerBuilder.forName("probe")));
+    require(
+        "io.prometheus:prometheus-metrics-bom to 1.3.10",
+        () -> ExpositionFormats.init().getPrometheusTextFormatWriter().isAvailable());
+    RocksDB.loadLibrary();
+    if (RocksDB.rocksdbVersion().getMajor() < ROCKSDB_MAJOR_MIN) {
+      throw new StartupException(
+          REFUSAL + "set org.rocksdb:rocksdbjni to " + ROCKSDB_MAJOR_MIN + ".x or newer");
+    }
+  }
+
+  /** Both contain the client, with different types of gRPC in its signatures. */
+  private static void refuseShadedBesidePlain() {
+    ClassLoader loader = LibraryCheck.class.getClassLoader();
+    List<URL> clients =
+        loader.resources("io/balsa/kv/client/StoreClient.class").distinct().toList();
+    if (clients.size() > 1 && loader.getResource("io/balsa/shaded/raft/RaftNode.class") != null) {
+      throw new StartupException(
+          REFUSAL + "remove either io.balsa:balsa-kv-shaded or the other balsa-kv* " + clients);
+    }
+  }
+
+  private static void require(String version, Callable<Object> probe) {
+    try {
+      var unused = probe.call();
+    } catch (LinkageError | Exception e) {
+      throw new StartupException(
+          REFUSAL + "set " + version + " or newer, or use io.balsa:balsa-kv-shaded", e);
+    }
+  }
+}
