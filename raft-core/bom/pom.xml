@@ -68,6 +68,11 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
+        <artifactId>balsa-kv-shaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
         <artifactId>balsa-kv-testkit</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,0 +1,21 @@
+package application;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.balsa.kv.testkit.EmbeddedStoreExtension;
+import io.quarkus.test.junit.QuarkusTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The extension in a test of Quarkus, which has its own class loader. */
+@QuarkusTest
+class StoreTest {
+  @RegisterExtension static final EmbeddedStoreExtension STORE = new EmbeddedStoreExtension();
+
+  @Test
+  void storeServesItsClient() {
+    STORE.client().put("k", "v").join();
+
+    assertEquals("v", STORE.client().get("k").join().orElseThrow().text());
+  }
+}
