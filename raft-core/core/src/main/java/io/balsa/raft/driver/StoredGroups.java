@@ -43,8 +43,12 @@ public final class StoredGroups {
   /** Reads the list, and finishes the deletions that a crash has interrupted. */
   void recover() {
     host.logStore().groups().forEach((group, state) -> isDeleted.put(group, state.isTombstone()));
-    deleted().forEach(host.snapshotStore()::delete);
-    deleted().forEach(host.snapshotStore()::deletePartial);
+    deleted().forEach(this::deleteSnapshots);
+  }
+
+  private void deleteSnapshots(GroupId group) {
+    host.snapshotStore().delete(group);
+    host.snapshotStore().deletePartial(group);
   }
 
   public SortedSet<GroupId> existing() {
@@ -74,8 +78,7 @@ public final class StoredGroups {
     driver.await(host.writer().write(batch));
     isDeleted.put(group, true);
     try {
-      host.snapshotStore().delete(group);
-      host.snapshotStore().deletePartial(group);
+      deleteSnapshots(group);
     } catch (StorageException e) {
       // The replica must not return while a power failure could bring its snapshot back.
       host.failStop().fail(group + ": can't delete the snapshots", e);
