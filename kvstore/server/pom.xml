@@ -16,6 +16,7 @@
 
   <properties>
     <publishing.skip>false</publishing.skip>
+    <raft.javadoc />
   </properties>
 
   <dependencies>
@@ -215,6 +216,8 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
+              <!-- As an automatic module, the code could not see java.management. -->
+              <legacyMode>true</legacyMode>
               <sourceFileIncludes>
                 <sourceFileInclude>io/balsa/kv/embedded/*.java</sourceFileInclude>
               </sourceFileIncludes>
