@@ -1,8 +1,10 @@
 package io.balsa.examples.chaos;
 
 import io.balsa.examples.chaos.cluster.BuggyServer;
+import io.balsa.examples.chaos.cluster.LockServer;
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
+import io.balsa.examples.chaos.fault.LibraryContext;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.process.HarnessException;
@@ -138,6 +140,12 @@ public final class ChaosMain implements Callable<Integer> {
     atLeast("--clients", clients, 1);
     atLeast("--rate", rate, 1);
     List<Fault> selectedFaults = selectedFaults();
+    if (workload == WorkloadKind.LIBRARY
+        && (tls || failpoints || !LibraryContext.FAULTS.containsAll(selectedFaults))) {
+      throw usageError(
+          "the workload library supports neither --tls nor --failpoints, and only the faults "
+              + LibraryContext.FAULTS.stream().map(Fault::name).toList());
+    }
     Path dir = directory();
     ChaosPlan plan =
         new ChaosPlan(
@@ -155,8 +163,7 @@ public final class ChaosMain implements Callable<Integer> {
             dir);
     writer.println(plan.replay());
     boolean terminal = Boolean.getBoolean("balsa.terminal");
-    ServerProgram server = bug.isEmpty() ? ServerProgram.balsa() : BuggyServer.withBug(bug, dir);
-    ChaosReport report = ChaosRun.run(plan, server, new Progress(writer, terminal));
+    ChaosReport report = ChaosRun.run(plan, server(dir), new Progress(writer, terminal));
     String text = report.toString();
     writer.println();
     writer.print(text);
@@ -169,6 +176,13 @@ public final class ChaosMain implements Callable<Integer> {
       writer.println("histories, report and logs: " + dir);
     }
     return report.passed() ? 0 : 1;
+  }
+
+  private ServerProgram server(Path dir) {
+    if (workload == WorkloadKind.LIBRARY) {
+      return LockServer.program(bug, dir);
+    }
+    return bug.isEmpty() ? ServerProgram.balsa() : BuggyServer.withBug(bug, dir);
   }
 
   private Path directory() {
@@ -187,7 +201,11 @@ public final class ChaosMain implements Callable<Integer> {
 
   private List<Fault> selectedFaults() {
     if (faults.equals(List.of("all"))) {
-      return workload == WorkloadKind.MEMBERSHIP ? withMoreMembershipChanges() : Faults.all();
+      return switch (workload) {
+        case MEMBERSHIP -> withMoreMembershipChanges();
+        case LIBRARY -> LibraryContext.FAULTS;
+        default -> Faults.all();
+      };
     }
     if (faults.equals(List.of("none"))) {
       return List.of();

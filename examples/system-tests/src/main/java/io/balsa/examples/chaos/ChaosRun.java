@@ -9,11 +9,8 @@ import io.balsa.examples.chaos.client.MemberCalls;
 import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.examples.chaos.fault.Accounts;
 import io.balsa.examples.chaos.fault.AuthFaults;
-import io.balsa.examples.chaos.fault.FailpointFaults;
-import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.FaultContext;
 import io.balsa.examples.chaos.fault.Mounts;
-import io.balsa.examples.chaos.fault.Nemesis;
 import io.balsa.examples.chaos.history.HistoryFiles;
 import io.balsa.examples.chaos.history.Operation;
 import io.balsa.examples.chaos.history.Recorder;
@@ -34,20 +31,14 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SplittableRandom;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** One chaos run, from the start of the members to the verdicts. Single-threaded. */
 final class ChaosRun {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration WARM_UP = Duration.ofSeconds(4);
-
-  private static final Duration FAULT_FREE = Duration.ofSeconds(6);
 
   private final ChaosPlan plan;
   private final Supervisor supervisor;
@@ -82,7 +73,9 @@ final class ChaosRun {
       supervisor.cluster().startAll();
       Recorder recorder = new Recorder();
       progress.start(recorder);
-      return new ChaosRun(plan, supervisor, recorder, progress).run();
+      return plan.workload() == WorkloadKind.LIBRARY
+          ? new LibraryRun(plan, supervisor, recorder, progress).run()
+          : new ChaosRun(plan, supervisor, recorder, progress).run();
     } finally {
       progress.close();
     }
@@ -92,45 +85,18 @@ final class ChaosRun {
     Watchers watchers = new Watchers(workload.watches(), recorder, this::members);
     FaultContext world =
         new FaultContext(supervisor, calls, watchers::compactable, accounts, progress::log);
-    List<Fault> faults = available(world);
-    Nemesis nemesis = new Nemesis(world, faults, plan.seed(), recorder);
+    FaultPhases phases = new FaultPhases(plan, world, recorder);
     try (Resources resources = new Resources(cluster)) {
       recorder.phase("start");
       Findings revisions = new Findings("revisions", progress::log);
       startProbes(world, new Revisions(revisions));
       ClientThreads clients = new ClientThreads(plan, workload, recorder, this::members);
-      recorder.phase("warm-up");
-      cluster.runFor(WARM_UP);
-      Findings liveness = new Findings("liveness", progress::log);
-      if (plan.failpoints()) {
-        supervisor.setStartOptions(someWithFailpoints(new SplittableRandom(plan.seed() + 2)));
-      }
-      try {
-        nemesis.run(faults.isEmpty() ? Duration.ZERO : plan.time());
-        if (faults.isEmpty()) {
-          cluster.runFor(plan.time());
-        }
-        recorder.phase("fault-free");
-        world.disarm();
-        world.restore();
-        world.repairUnnoticedDamage();
-        cluster.runFor(FAULT_FREE);
-        nemesis.counts().values().forEach(count -> liveness.checked());
-      } catch (HarnessException e) {
-        failIfClosed();
-        liveness.violated(String.valueOf(e.getMessage()));
-      }
-      clients.end();
-      recorder.phase("end");
-      supervisor.unexpectedExits().forEach(liveness::violated);
       List<Verdict> verdicts = new ArrayList<>();
-      Stream.of(liveness, revisions, intrusions).map(Verdict::of).forEach(verdicts::add);
+      verdicts.add(phases.run(clients::end));
+      Stream.of(revisions, intrusions).map(Verdict::of).forEach(verdicts::add);
       verdicts.addAll(check(watchers));
       verdicts.add(resources.check());
-      Map<String, Recorder.Tally> tallies = recorder.tallies();
-      tallies.remove("start");
-      tallies.remove("end");
-      return new ChaosReport(tallies, nemesis.counts(), resources.peaks(), verdicts);
+      return phases.report(resources, verdicts);
     } finally {
       watchers.close();
       calls.values().forEach(MemberCalls::close);
@@ -144,11 +110,6 @@ final class ChaosRun {
     }
     List<Intruder> intruders = authenticates ? accounts.intruders() : List.of();
     calls.values().forEach(member -> new Probe(cluster, member, revisions, intruders).start());
-  }
-
-  private static Supplier<Supervisor.Start> someWithFailpoints(SplittableRandom random) {
-    return () ->
-        random.nextInt(3) == 0 ? FailpointFaults.armed(random.split()) : Supervisor.Start.PLAIN;
   }
 
   private List<Verdict> check(Watchers watchers) {
@@ -174,7 +135,7 @@ final class ChaosRun {
       List<FinalState> states = FinalStateReader.states(members(), revision);
       verdicts.add(FinalStateChecker.check(states, eventHistory));
     } catch (HarnessException | io.grpc.StatusRuntimeException e) {
-      failIfClosed();
+      FaultPhases.failIfClosed(cluster);
       Findings failed = new Findings("final-read");
       failed.violated(String.valueOf(e.getMessage()));
       verdicts.add(Verdict.of(failed));
@@ -196,29 +157,11 @@ final class ChaosRun {
     }
   }
 
-  private List<Fault> available(FaultContext world) {
-    List<Fault> available = new ArrayList<>();
-    for (Fault fault : new LinkedHashSet<>(plan.faults())) {
-      if (!fault.isPossible().test(world)) {
-        progress.log("skipping fault " + fault.name() + ": it needs " + fault.requirement());
-      } else {
-        plan.faults().stream().filter(fault::equals).forEach(available::add);
-      }
-    }
-    return available;
-  }
-
   private List<MemberCalls> members() {
     List<MemberCalls> present = new ArrayList<>();
     for (ClusterMember member : cluster.members()) {
       present.add(java.util.Objects.requireNonNull(calls.get(member)));
     }
     return present;
-  }
-
-  private void failIfClosed() {
-    if (cluster.isClosed()) {
-      throw new HarnessException("interrupted");
-    }
   }
 }

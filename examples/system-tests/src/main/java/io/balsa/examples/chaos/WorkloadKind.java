@@ -17,31 +17,34 @@ import io.balsa.examples.chaos.workload.Workload;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /** The workloads, each with its specific checks. */
 enum WorkloadKind {
-  REGISTER(RegisterWorkload::new),
-  TXN(TxnWorkload::new),
-  WATCH(WatchWorkload::new),
-  LEASE(LeaseWorkload::new),
-  LOCK(LockWorkload::new),
+  REGISTER,
+  TXN,
+  WATCH,
+  LEASE,
+  LOCK,
   /** Lists, watches and conditional updates, as by Kubernetes' API servers. */
-  KUBERNETES(KubernetesWorkload::new),
+  KUBERNETES,
   /** The workload of {@link #REGISTER}, combined with frequent membership changes. */
-  MEMBERSHIP(RegisterWorkload::new);
+  MEMBERSHIP,
+  /** The library's locks instead of the store; see {@link LibraryRun}. */
+  LIBRARY;
 
   /** How long a lease may outlive its TTL. Elections prolong leases, because a new leader can restart a TTL. */
   private static final long LEASE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Supplier<Workload> create;
-
-  WorkloadKind(Supplier<Workload> create) {
-    this.create = create;
-  }
-
   Workload create() {
-    return create.get();
+    return switch (this) {
+      case REGISTER, MEMBERSHIP -> new RegisterWorkload();
+      case TXN -> new TxnWorkload();
+      case WATCH -> new WatchWorkload();
+      case LEASE -> new LeaseWorkload();
+      case LOCK -> new LockWorkload();
+      case KUBERNETES -> new KubernetesWorkload();
+      case LIBRARY -> throw new IllegalStateException("not a workload of the store");
+    };
   }
 
   /**
@@ -54,6 +57,7 @@ enum WorkloadKind {
       case REGISTER, TXN, WATCH, MEMBERSHIP -> List.of(LinearizabilityCheck.check(operations));
       case LEASE ->
           List.of(LeaseChecker.check(operations, eventHistory, nowNanos, LEASE_GRACE_NANOS));
+      case LIBRARY -> List.of();
       case LOCK -> List.of(LockChecker.check(operations, eventHistory));
       case KUBERNETES ->
           List.of(

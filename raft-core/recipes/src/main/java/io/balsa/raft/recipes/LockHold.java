@@ -72,7 +72,7 @@ public final class LockHold implements AutoCloseable {
   /** Ends the hold. The future completes when the group knows it, or the lease is left to expire. Its continuations must not block. Idempotent. */
   public CompletableFuture<Void> release() {
     close();
-    return released.copy();
+    return lost.isDone() ? lost() : released.copy();
   }
 
   /** Like {@link #release}. */
@@ -170,10 +170,10 @@ public final class LockHold implements AutoCloseable {
       renewal.cancel();
       expiry.cancel();
     }
-    ended.complete(null);
     if (cause != null) {
       lost.complete(null);
     }
+    ended.complete(null); // New requests now wait for the release, so callbacks of lost come first.
     if (claim == null) {
       released.complete(null);
     } else { // Concurrent commands take effect in any order.

@@ -32,7 +32,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /** Gives faults access to the cluster, and restores the cluster after each fault. Called by the nemesis thread. */
-public final class FaultContext {
+public sealed class FaultContext permits LibraryContext {
   private static final Duration RESTORE_DEADLINE = Duration.ofSeconds(180);
   private static final Duration FAILPOINT_DEADLINE = Duration.ofSeconds(20);
   private static final Duration PORT_DEADLINE = Duration.ofSeconds(60);
@@ -75,7 +75,7 @@ public final class FaultContext {
     return cluster;
   }
 
-  Supervisor supervisor() {
+  public Supervisor supervisor() {
     return supervisor;
   }
 
@@ -119,7 +119,7 @@ public final class FaultContext {
     return safeRevision.getAsLong();
   }
 
-  void log(String message) {
+  public void log(String message) {
     log.accept(message);
   }
 
@@ -309,6 +309,17 @@ public final class FaultContext {
     } catch (StatusRuntimeException e) {
       return false;
     }
+  }
+
+  void awaitProgress() {
+    membership.requireSameLists();
+    retries()
+        .onEach(
+            "write after all faults were healed",
+            member -> {
+              KvWire.writeToLog(member, new byte[0]);
+              return true;
+            });
   }
 
   /** Records that an alarm has been raised. No member is healthy until the alarm is cleared. */

@@ -1,6 +1,5 @@
 package io.balsa.examples.chaos.fault;
 
-import io.balsa.examples.chaos.client.KvWire;
 import io.balsa.examples.chaos.history.Recorder;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -70,7 +69,7 @@ public final class Nemesis {
     active.forEach(each -> each.strike().heal().run());
     recorder.phase(NO_FAULT);
     world.restore();
-    awaitProgress();
+    world.awaitProgress();
   }
 
   private Active inject(Fault fault) {
@@ -92,17 +91,5 @@ public final class Nemesis {
         return next;
       }
     }
-  }
-
-  private void awaitProgress() {
-    world.membership().requireSameLists();
-    world
-        .retries()
-        .onEach(
-            "write after all faults were healed",
-            member -> {
-              KvWire.writeToLog(member, new byte[0]);
-              return true;
-            });
   }
 }

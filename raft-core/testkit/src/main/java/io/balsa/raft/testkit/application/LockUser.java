@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A member or a client that acquires a lock or a permit, gives up waiting, and releases it. */
 final class LockUser {
-  private static final int WAITERS_MAX = 3;
-
   /**
    * What all users share.
    *
@@ -32,7 +30,10 @@ final class LockUser {
   private final String name;
   private final Contest contest;
   private final ReplicatedLocks locks;
-  private int waiters;
+
+  /** One waiter per process, because more renewals would overload the slowest simulated groups. */
+  private boolean isWaiting;
+
   private boolean isServed;
   private @Nullable Throwable lastFailure;
 
@@ -46,19 +47,19 @@ final class LockUser {
   }
 
   void work() {
-    if (waiters == WAITERS_MAX) {
+    if (isWaiting) {
       return;
     }
     boolean isLast = !stage.isActive();
     isServed = false;
-    waiters++;
+    isWaiting = true;
     long timeout = stage.elections(isLast || stage.oneIn(2) ? 100_000 : stage.random.nextInt(3));
     CompletableFuture<Optional<LockHold>> acquired =
         locks.tryAcquirePermit("a", contest.permits(), Duration.ofNanos(timeout));
     var unused =
         acquired.whenComplete(
             (hold, failure) -> {
-              waiters--;
+              isWaiting = false;
               isServed |= isLast && failure == null && hold.isPresent();
               lastFailure = failure;
             });
@@ -100,9 +101,7 @@ final class LockUser {
     if (isServed) {
       return calls.unsettled();
     }
-    if (waiters == 0) {
-      work();
-    }
+    work();
     return Optional.of(name + " doesn't get the lock (last failure: " + lastFailure + ")");
   }
 }

@@ -1,7 +1,6 @@
 package io.balsa.raft.testkit.application;
 
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.client.ClientService;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.client.RemoteGroup;
 import io.balsa.raft.model.Bytes;
@@ -92,7 +91,7 @@ final class RemoteClients {
     @Override
     void start() {
       node().start();
-      ClientService.on(node().transport()).add(node(), ResultCodec.LONG, limits, node()::query);
+      application().clients(node()).add(node(), ResultCodec.LONG, limits, node()::query);
     }
 
     @Override

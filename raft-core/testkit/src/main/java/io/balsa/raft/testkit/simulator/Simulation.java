@@ -89,7 +89,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
       application.addLedgers();
     }
     if (enablesBuiltIn("locks", keepsDisks ? 0.15 : 0)) {
-      application.addLock(swarm.fastClock() == 0 && !swarm.has(FaultKind.CLOCK_JUMPS));
+      application.addLock(network, swarm.fastClock() == 0 && !swarm.has(FaultKind.CLOCK_JUMPS));
     }
     if (enablesBuiltIn("clients", keepsDisks ? 0.1 : 0)) {
       application.addRemoteClients(network);

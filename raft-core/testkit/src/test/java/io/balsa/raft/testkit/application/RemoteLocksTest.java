@@ -45,12 +45,16 @@ final class RemoteLocksTest {
     final RaftClient client = RaftClient.builder(this::request, "n").runtime(runtime).connect();
     boolean isCut;
     int requests;
+    CompletableFuture<Void> responses = CompletableFuture.completedFuture(null);
 
     CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
       requests++;
       return isCut
           ? CompletableFuture.failedFuture(new ConnectException())
-          : network.dialer().request(host, request, timeout);
+          : network
+              .dialer()
+              .request(host, request, timeout)
+              .thenCombine(responses, (body, open) -> body);
     }
   }
 
@@ -98,6 +102,17 @@ final class RemoteLocksTest {
   }
 
   @Test
+  void lateGrantIsNotTrusted() {
+    a.responses = new CompletableFuture<>();
+    var first = a.locks.acquire("x");
+    runtime.advance(ofSeconds(14));
+    a.isCut = true;
+    a.responses.complete(null);
+    runtime.join(b.locks.acquire("x"));
+    assertThat(first).isNotDone();
+  }
+
+  @Test
   void namesLeaveNoResidue() {
     runtime.join(a.locks.acquire("name-1"));
     runtime.join(b.locks.acquire("name-2")).close();
@@ -120,8 +135,9 @@ final class RemoteLocksTest {
     runtime.join(b.locks.acquirePermit("x", 2));
     assertThat(runtime.join(locks.tryAcquirePermit("x", 2, ZERO))).isEmpty();
     assertThatThrownBy(() -> runtime.join(b.locks.acquire("x"))).hasMessageContaining("2 permits");
+    var releasedInCallback = first.lost().thenApply(lost -> first.release().isDone());
     a.client.close();
-    assertThat(first.lost()).isCompleted();
+    assertThat(releasedInCallback).isCompletedWithValue(true);
     assertThat(runtime.join(locks.tryAcquirePermit("x", 2, ZERO))).isPresent();
   }
 

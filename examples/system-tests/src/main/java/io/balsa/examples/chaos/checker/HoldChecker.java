@@ -1,0 +1,32 @@
+package io.balsa.examples.chaos.checker;
+
+import io.balsa.raft.recipes.LockHold;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Checks one name of the library's locks: no more valid holds than permits, and increasing tokens. Thread-safe. */
+public final class HoldChecker {
+  private final int permits;
+  private final Findings findings;
+  private final List<LockHold> valid = new ArrayList<>();
+  private long lastToken;
+
+  public HoldChecker(int permits, Findings findings) {
+    this.permits = permits;
+    this.findings = findings;
+  }
+
+  /** No hold becomes valid again, so those that remain were all valid when the new one was added. */
+  public synchronized void onAcquired(String name, LockHold hold) {
+    findings.checked();
+    valid.add(hold);
+    valid.removeIf(each -> !each.isValid());
+    if (valid.size() > permits) {
+      findings.violated(
+          name + " has the valid tokens " + valid.stream().map(LockHold::token).toList());
+    } else if (permits == 1 && valid.contains(hold) && hold.token() <= lastToken) {
+      findings.violated(name + " has the token " + hold.token() + " after " + lastToken);
+    }
+    lastToken = Math.max(lastToken, hold.token());
+  }
+}
