@@ -141,6 +141,6 @@ sealed interface SessionCommand {
   }
 
   private static Bytes rest(DataInputStream in) throws IOException {
-    return Bytes.wrap(in.readAllBytes());
+    return Bytes.wrap(in.readNBytes(in.available())); // readAllBytes allocates 8 KiB or more
   }
 }
