@@ -40,6 +40,10 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-recipes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-transport-netty</artifactId>
     </dependency>
     <dependency>
@@ -353,6 +357,12 @@
                 <artifactItem>
                   <groupId>org.apache.ratis</groupId>
                   <artifactId>ratis-client</artifactId>
+                  <version>${ratis.version}</version>
+                  <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.ratis</groupId>
+                  <artifactId>ratis-grpc</artifactId>
                   <version>${ratis.version}</version>
                   <outputDirectory>${project.build.directory}/dist/peers/ratis</outputDirectory>
                 </artifactItem>

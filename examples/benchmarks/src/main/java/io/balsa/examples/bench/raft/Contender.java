@@ -1,5 +1,6 @@
 package io.balsa.examples.bench.raft;
 
+import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.kv.testkit.process.HarnessException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,17 +38,20 @@ enum Contender {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  static Contender of(String option) {
-    return Stream.of(values())
-        .filter(one -> one.option().equals(option))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new HarnessException(
-                    "unknown system "
-                        + option
-                        + "; systems: "
-                        + Stream.of(values()).map(Contender::option).toList()));
+  static List<Contender> of(Workload workload) {
+    return switch (workload) {
+      case LEADER -> List.of(values());
+      case CLIENTS -> List.of(BALSA_FILE, RATIS);
+      case GROUPS -> List.of(BALSA_FILE, BALSA_ROCKSDB, SOFAJRAFT);
+    };
+  }
+
+  static Contender of(Workload workload, String option) {
+    List<String> options = of(workload).stream().map(Contender::option).toList();
+    if (!options.contains(option)) {
+      throw new HarnessException("unknown system " + option + "; this workload has " + options);
+    }
+    return of(workload).get(options.indexOf(option));
   }
 
   boolean isPeer() {

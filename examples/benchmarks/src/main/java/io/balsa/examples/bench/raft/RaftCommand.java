@@ -1,18 +1,21 @@
 package io.balsa.examples.bench.raft;
 
+import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.examples.bench.report.BenchCommand;
 import io.balsa.examples.bench.report.Column;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.RoundOptions;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.examples.bench.report.ScratchOption;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Trees;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,7 +25,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "raft",
     description = {
-      "Runs three nodes of each Raft library in one JVM over loopback TCP, with an empty state"
+      "Runs three nodes of each Raft library in one JVM over loopback TCP, by default with a trivial state"
           + " machine and a log that is flushed before each acknowledgement. A fixed number of"
           + " proposals is in flight at the leader. Each library runs in its own JVM with the same"
           + " options and its own dependencies. All settings have their defaults, except the limits"
@@ -38,7 +41,7 @@ import picocli.CommandLine.Option;
     footerHeading = "%nFigures (medians of the rounds):%n",
     footer = {
       "  PER SECOND  proposals applied at the leader per second",
-      "  P50 … P99.9 milliseconds from a proposal until it is applied at the leader",
+      "  P50 … P99.9 milliseconds from a proposal until it is applied at the leader, or until the client has the result",
       "  CPU/PROP    CPU microseconds of the whole JVM, all three nodes and the proposers, per proposal",
       "  FLUSHES/S   log flushes of all three nodes, counted with JVM events (FileChannel.force), RocksDB's statistics",
       "              (SOFAJRaft) or Balsa's own counter",
@@ -70,11 +73,22 @@ public final class RaftCommand extends BenchCommand {
   @Mixin private ScratchOption scratch = new ScratchOption();
 
   @Option(
+      names = "--workload",
+      paramLabel = "NAME",
+      description = {
+        "leader (default): as described above.",
+        "clients: clients increment a counter over TCP; Balsa and Ratis. Tune Ratis with --jvm=-Draft.KEY=VALUE and --jvm=-Dbench.ratis.clients=N.",
+        "groups: 48 groups read and replace random rows in RocksDB; Balsa and SOFAJRaft.",
+        "The last two tune the other library, default to 256 bytes and 256 in flight, and check each replica at the end."
+      })
+  private Workload workload = Workload.LEADER;
+
+  @Option(
       names = "--systems",
       paramLabel = "NAME",
       split = ",",
       description = "balsa-file, balsa-rocksdb, sofajraft, ratis, aeron, microraft (default: all).")
-  private List<String> systems = Stream.of(Contender.values()).map(Contender::option).toList();
+  private List<String> systems = List.of();
 
   @Option(
       names = "--bytes",
@@ -101,7 +115,14 @@ public final class RaftCommand extends BenchCommand {
   @Override
   protected void measure(Report report) {
     // The enum starts with Balsa, because the other results are compared with its results.
-    List<Contender> contenders = systems.stream().map(Contender::of).distinct().sorted().toList();
+    List<Contender> contenders =
+        systems.isEmpty()
+            ? Contender.of(workload)
+            : systems.stream()
+                .map(name -> Contender.of(workload, name))
+                .distinct()
+                .sorted()
+                .toList();
     Path dist = Trees.repository().resolve("examples/benchmarks/target/dist");
     Path root = scratch.directory("bench-raft");
     Map<String, Row> balsa = new LinkedHashMap<>();
@@ -115,6 +136,7 @@ public final class RaftCommand extends BenchCommand {
       cases.forEach(
           (title, measured) -> {
             Row row = new Row().with("system", contender.title(dist)).with(Row.medians(measured));
+            row.with("workload", workload.name().toLowerCase(Locale.ROOT));
             report.add(withRatios(row, balsa.getOrDefault(title, new Row())));
             if (contender == Contender.BALSA_FILE) {
               balsa.put(title, row);
@@ -124,9 +146,21 @@ public final class RaftCommand extends BenchCommand {
   }
 
   private Trial.Plan plan() {
+    if (workload == Workload.GROUPS
+        && payloads != null
+        && Collections.min(payloads) < Workload.KEY_BYTES) {
+      throw new HarnessException(
+          "--bytes must be at least " + Workload.KEY_BYTES + ", for the key");
+    }
+    boolean isMatrix = workload == Workload.LEADER;
     return new Trial.Plan(
-        chosen(payloads, List.of(16), List.of(16, 256, 1024)),
-        chosen(inFlight, List.of(1, 1024), List.of(1, 64, 1024, 8192)),
+        workload,
+        isMatrix || payloads != null
+            ? chosen(payloads, List.of(16), List.of(16, 256, 1024))
+            : List.of(256),
+        isMatrix || inFlight != null
+            ? chosen(inFlight, List.of(1, 1024), List.of(1, 64, 1024, 8192))
+            : List.of(256),
         rounds.warmUp(isQuick()).toMillis(),
         rounds.measured(isQuick()).toMillis(),
         rounds.count(isQuick()));

@@ -1,6 +1,7 @@
 package io.balsa.examples.bench.raft;
 
 import io.balsa.examples.bench.raft.trial.TrialMain;
+import io.balsa.examples.bench.raft.trial.Workload;
 import io.balsa.examples.bench.report.Report;
 import io.balsa.examples.bench.report.Row;
 import io.balsa.kv.testkit.process.Await;
@@ -39,7 +40,12 @@ final class Trial {
 
   /** The measured cases: every combination of a payload size and a number of proposals in flight. Immutable. */
   record Plan(
-      List<Integer> payloads, List<Integer> inFlight, long warmUpMillis, long millis, int rounds) {}
+      Workload workload,
+      List<Integer> payloads,
+      List<Integer> inFlight,
+      long warmUpMillis,
+      long millis,
+      int rounds) {}
 
   private final Contender contender;
   private final Path dist;
@@ -121,6 +127,7 @@ final class Trial {
     command.add(Long.toString(plan.warmUpMillis()));
     command.add(Long.toString(plan.millis()));
     command.add(Integer.toString(plan.rounds()));
+    command.add(plan.workload().name());
     return command;
   }
 

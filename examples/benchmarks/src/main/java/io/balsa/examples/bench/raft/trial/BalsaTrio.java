@@ -1,11 +1,13 @@
 package io.balsa.examples.bench.raft.trial;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
@@ -13,52 +15,76 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.storage.rocksdb.RocksLogStore;
+import io.balsa.raft.storage.rocksdb.state.Batch;
+import io.balsa.raft.storage.rocksdb.state.RocksMemory;
+import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
 import io.balsa.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Balsa over Netty with its defaults, except that it takes no snapshots. */
 final class BalsaTrio implements Trio {
-  private static final Duration LEADER_DEADLINE = Duration.ofSeconds(60);
+  static final RaftConfig CONFIG =
+      RaftConfig.builder().snapshotEveryEntries(Long.MAX_VALUE).build();
 
-  private final List<RaftNode<Boolean>> nodes = new ArrayList<>();
+  private final Workload workload;
+  private final List<RaftHost> hosts = new ArrayList<>();
+  private final Map<GroupId, Map<NodeId, RaftNode<Long>>> groups = new TreeMap<>();
   private final List<RocksLogStore> rocks = new ArrayList<>();
-  private volatile RaftNode<Boolean> leader;
+  private final List<Table> tables = new ArrayList<>();
+  private volatile List<RaftNode<Long>> leaders = List.of();
 
-  BalsaTrio(boolean onRocks, Path dir, List<Integer> ports) {
-    Map<NodeId, InetSocketAddress> addresses = new TreeMap<>();
-    ports.forEach(
-        port -> addresses.put(NodeId.of("n" + port), new InetSocketAddress("127.0.0.1", port)));
+  BalsaTrio(Workload workload, boolean onRocks, Path dir, List<Integer> ports) {
+    this.workload = workload;
+    Map<NodeId, InetSocketAddress> addresses = addresses(ports);
     for (NodeId self : addresses.keySet()) {
       Path data = dir.resolve(self.value());
-      nodes.add(
-          RaftNode.builder(self, new Nothing())
-              .initialVoters(addresses.keySet())
+      RaftHost host =
+          RaftHost.builder(self)
               .transport(NettyTransport.between(self, addresses))
               .logStore(store(onRocks, data.resolve("log")))
               .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))
-              .config(RaftConfig.builder().snapshotEveryEntries(Long.MAX_VALUE).build())
-              .start());
+              .config(CONFIG)
+              .start();
+      hosts.add(host);
+      // Each host has the default memory of a process.
+      RocksMemory memory = workload == Workload.GROUPS ? new RocksMemory(512 << 20) : null;
+      for (int i = 0; i < workload.groups(); i++) {
+        StateMachine<Long> state =
+            memory == null ? new Counter() : new Table(data.resolve("state" + i), memory);
+        if (state instanceof Table table) {
+          tables.add(table);
+        }
+        groups
+            .computeIfAbsent(GroupId.of(i), id -> new TreeMap<>())
+            .put(self, host.openGroup(GroupId.of(i), state, addresses.keySet()));
+      }
     }
-    this.leader = nodes.get(0);
+  }
+
+  static Map<NodeId, InetSocketAddress> addresses(List<Integer> ports) {
+    Map<NodeId, InetSocketAddress> addresses = new TreeMap<>();
+    ports.forEach(
+        port -> addresses.put(NodeId.of("n" + port), new InetSocketAddress("127.0.0.1", port)));
+    return addresses;
   }
 
   @Override
   public void findLeader() {
-    NodeId leading = nodes.get(0).awaitLeader(LEADER_DEADLINE);
-    leader =
-        nodes.stream()
-            .filter(node -> node.status().self().equals(leading))
-            .findFirst()
-            .orElseThrow();
+    leaders =
+        groups.values().stream()
+            .map(nodes -> nodes.get(nodes.values().iterator().next().awaitLeader(DEADLINE)))
+            .toList();
   }
 
   private LogStore store(boolean onRocks, Path path) {
@@ -73,11 +99,12 @@ final class BalsaTrio implements Trio {
   @Override
   public void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done) {
     var ignored =
-        leader
+        leaders
+            .get(workload.groupOf(command))
             .propose(Bytes.wrap(command))
             .whenComplete(
                 (outcome, failure) -> {
-                  boolean committed = outcome instanceof Outcome.Committed<Boolean>;
+                  boolean committed = outcome instanceof Outcome.Committed<Long>;
                   Throwable why =
                       committed || failure != null
                           ? failure
@@ -92,23 +119,58 @@ final class BalsaTrio implements Trio {
   }
 
   @Override
-  public void close() {
-    nodes.forEach(RaftNode::close);
+  public List<LongSupplier> states() {
+    return tables.stream().<LongSupplier>map(table -> table::commands).toList();
   }
 
-  /** An empty state machine. */
-  private static final class Nothing implements StateMachine<Boolean> {
+  @Override
+  public void close() {
+    hosts.forEach(RaftHost::close);
+    tables.forEach(Table::close);
+  }
+
+  /** Counts commands in memory. */
+  static final class Counter implements StateMachine<Long> {
+    private final AtomicLong count = new AtomicLong();
+
     @Override
-    public Boolean apply(EntryId id, Bytes command) {
-      return true;
+    public Long apply(EntryId id, Bytes command) {
+      return count.incrementAndGet();
+    }
+
+    long commands() {
+      return count.get();
     }
 
     @Override
     public Snapshot capture() {
-      return sink -> {};
+      long captured = count.get();
+      return sink -> sink.writeLong(captured);
     }
 
     @Override
-    public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+    public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+      count.set(snapshot.readLong());
+    }
+  }
+
+  /** The state of {@link Workload#GROUPS}. */
+  private static final class Table extends RocksStateMachine<Long> {
+    Table(Path directory, RocksMemory memory) {
+      super(directory, memory);
+    }
+
+    @Override
+    protected Long apply(Batch db, Bytes command) {
+      Bytes key = command.slice(0, Workload.KEY_BYTES);
+      long writes = db.get(key).map(row -> row.getLong(0)).orElse(0L) + 1;
+      db.put(key, Bytes.wrap(Workload.row(writes, command.asByteBuffer())));
+      return writes;
+    }
+
+    long commands() {
+      var rows = read(db -> db.scan(Bytes.EMPTY, Bytes.EMPTY, Integer.MAX_VALUE));
+      return rows.values().stream().mapToLong(row -> row.getLong(0)).sum();
+    }
   }
 }

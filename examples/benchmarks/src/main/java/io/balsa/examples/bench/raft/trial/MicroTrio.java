@@ -20,7 +20,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class MicroTrio implements Trio {
   private static final int ENTRIES_MAX = 65_536;
-  private static final Duration LEADER_DEADLINE = Duration.ofSeconds(60);
 
   /** A member's ID. */
   private record Endpoint(Integer id) implements RaftEndpoint {
@@ -79,7 +77,7 @@ final class MicroTrio implements Trio {
 
   @Override
   public void findLeader() {
-    Await.until("there is a leader", LEADER_DEADLINE, this::updateLeader);
+    Await.until("there is a leader", DEADLINE, this::updateLeader);
   }
 
   private boolean updateLeader() {

@@ -3,20 +3,26 @@ package io.balsa.examples.bench.raft.trial;
 import io.balsa.kv.testkit.process.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.apache.ratis.RaftConfigKeys;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.netty.NettyConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -34,19 +40,23 @@ import org.jspecify.annotations.Nullable;
  * Ratis over Netty with its defaults: a segmented log that is flushed per batch. Requests go directly to the leader's
  * server without a client connection. Two settings differ from the defaults. The limit of requests in flight is higher,
  * so that 8192 concurrent requests are accepted. The election timeout is one second, as for all libraries.
+ * {@link Workload#CLIENTS} is tuned further, and system properties override the settings.
  */
 final class RatisTrio implements Trio {
   private static final int REQUESTS_MAX = 65_536;
+  private static final int CLIENTS = Integer.getInteger("bench.ratis.clients", 16);
   private static final TimeDuration ELECTION_TIMEOUT = TimeDuration.ONE_SECOND;
-  private static final Duration LEADER_DEADLINE = Duration.ofSeconds(60);
 
   private final RaftGroup group;
   private final List<RaftServer> servers = new ArrayList<>();
   private volatile RaftServer leader;
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
+  private final List<LongSupplier> states = new ArrayList<>();
+  private final ExecutorService replies = Executors.newSingleThreadExecutor();
+  private final List<RaftClient> remotes = new ArrayList<>();
 
-  RatisTrio(Path dir, List<Integer> ports) throws Exception {
+  RatisTrio(Workload workload, Path dir, List<Integer> ports) throws Exception {
     List<RaftPeer> peers =
         ports.stream()
             .map(
@@ -55,30 +65,52 @@ final class RatisTrio implements Trio {
             .toList();
     group = RaftGroup.valueOf(RaftGroupId.valueOf(UUID.randomUUID()), peers);
     for (int i = 0; i < peers.size(); i++) {
-      RaftProperties properties = new RaftProperties();
-      RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.NETTY);
+      RaftProperties properties = properties(workload);
+      properties.set("raft.grpc.server.host", "127.0.0.1");
+      properties.setInt("raft.grpc.server.port", ports.get(i));
       NettyConfigKeys.Server.setHost(properties, "127.0.0.1");
       NettyConfigKeys.Server.setPort(properties, ports.get(i));
       RaftServerConfigKeys.setStorageDir(properties, List.of(dir.resolve("n" + i).toFile()));
-      RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
-      RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
-      RaftServerConfigKeys.Write.setElementLimit(properties, REQUESTS_MAX);
+      Counter counter = new Counter();
+      states.add(counter.count::get);
       RaftServer server =
           RaftServer.newBuilder()
               .setServerId(peers.get(i).getId())
               .setGroup(group)
               .setProperties(properties)
-              .setStateMachine(new Nothing())
+              .setStateMachine(counter)
               .build();
       server.start();
       servers.add(server);
     }
     leader = servers.get(0);
+    for (int i = 0; workload == Workload.CLIENTS && i < CLIENTS; i++) {
+      remotes.add(
+          RaftClient.newBuilder().setRaftGroup(group).setProperties(properties(workload)).build());
+    }
+  }
+
+  private static RaftProperties properties(Workload workload) {
+    RaftProperties properties = new RaftProperties();
+    RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.NETTY);
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, ELECTION_TIMEOUT);
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, ELECTION_TIMEOUT.multiply(2));
+    RaftServerConfigKeys.Write.setElementLimit(properties, REQUESTS_MAX);
+    RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, REQUESTS_MAX);
+    if (workload == Workload.CLIENTS) {
+      // Over Netty, a client's commands don't share flushes. Waiting makes the batches larger.
+      RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
+      RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+      RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
+          properties, TimeDuration.ONE_MILLISECOND.multiply(10));
+    }
+    System.getProperties().forEach((key, value) -> properties.set("" + key, "" + value));
+    return properties;
   }
 
   @Override
   public void findLeader() {
-    Await.until("there is a leader", LEADER_DEADLINE, this::updateLeader);
+    Await.until("there is a leader", DEADLINE, this::updateLeader);
   }
 
   private boolean updateLeader() {
@@ -97,19 +129,10 @@ final class RatisTrio implements Trio {
 
   @Override
   public void propose(byte[] command, BiConsumer<@Nullable Object, @Nullable Throwable> done) {
-    RaftClientRequest request =
-        RaftClientRequest.newBuilder()
-            .setClientId(client)
-            .setServerId(leader.getId())
-            .setGroupId(group.getGroupId())
-            .setCallId(calls.incrementAndGet())
-            .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(command)))
-            .setType(RaftClientRequest.writeRequestType())
-            .build();
+    Message message = Message.valueOf(UnsafeByteOperations.unsafeWrap(command));
     try {
       var ignored =
-          leader
-              .submitClientRequestAsync(request)
+          submit(message)
               .whenComplete(
                   (reply, failure) ->
                       done.accept(
@@ -120,23 +143,53 @@ final class RatisTrio implements Trio {
     }
   }
 
+  private CompletableFuture<RaftClientReply> submit(Message message) throws IOException {
+    if (!remotes.isEmpty()) {
+      // The next command may use another client, so it must not start on this client's thread.
+      return remotes
+          .get((int) (calls.incrementAndGet() % CLIENTS))
+          .async()
+          .send(message)
+          .whenCompleteAsync((reply, failure) -> {}, replies);
+    }
+    return leader.submitClientRequestAsync(
+        RaftClientRequest.newBuilder()
+            .setClientId(client)
+            .setServerId(leader.getId())
+            .setGroupId(group.getGroupId())
+            .setCallId(calls.incrementAndGet())
+            .setMessage(message)
+            .setType(RaftClientRequest.writeRequestType())
+            .build());
+  }
+
+  @Override
+  public List<LongSupplier> states() {
+    return states;
+  }
+
   @Override
   public void close() throws IOException {
+    replies.shutdown();
+    for (RaftClient remote : remotes) {
+      remote.close();
+    }
     for (RaftServer server : servers) {
       server.close();
     }
   }
 
-  /** An empty state machine. */
-  private static final class Nothing extends BaseStateMachine {
-    private static final CompletableFuture<Message> DONE =
-        CompletableFuture.completedFuture(Message.EMPTY);
+  /** Counts commands in memory. */
+  private static final class Counter extends BaseStateMachine {
+    private final AtomicLong count = new AtomicLong();
 
     @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
       LogEntryProto entry = transaction.getLogEntry();
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
-      return DONE;
+      byte[] result = ByteBuffer.allocate(Long.BYTES).putLong(count.incrementAndGet()).array();
+      return CompletableFuture.completedFuture(
+          Message.valueOf(UnsafeByteOperations.unsafeWrap(result)));
     }
   }
 }

@@ -1,10 +1,14 @@
 package io.balsa.examples.bench.raft.trial;
 
+import java.time.Duration;
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes of one library in this JVM, with a no-op state machine. Thread-safe. */
+/** Three nodes of one library in this JVM. Thread-safe. */
 interface Trio extends AutoCloseable {
+  Duration DEADLINE = Duration.ofSeconds(60);
 
   /** Waits for a leader and sends later proposals to it. Called before every round, because the leader may change. */
   void findLeader();
@@ -17,6 +21,11 @@ interface Trio extends AutoCloseable {
   /** Returns the number of flushes by native code since the start. {@link ForceEvents} counts only Java's flushes. */
   default long nativeFlushes() {
     return 0;
+  }
+
+  /** Returns the number of commands in each replica's state, node by node and then by group. Empty if there is no state. */
+  default List<LongSupplier> states() {
+    return List.of();
   }
 
   @Override

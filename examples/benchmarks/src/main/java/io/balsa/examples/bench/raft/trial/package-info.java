@@ -1,4 +1,4 @@
-/** The program that {@code bench raft} runs in a separate JVM per library. Only {@code BalsaTrio} depends on Balsa. */
+/** The program that {@code bench raft} runs in a separate JVM per library. Only Balsa's trios depend on Balsa. */
 @NullMarked
 package io.balsa.examples.bench.raft.trial;
 
