@@ -46,14 +46,9 @@ final class LogCleaner {
     return cleanAt != appender.currentSegment();
   }
 
-  /** Notes that a group has dropped its entries. */
-  void markDue() {
-    cleanAt = 0;
-  }
-
   /** Cleans a part of the log. Copies up to twice the bytes of the next write, so that the groups can't outrun it. */
   void step(long nextWriteBytes) {
-    markDue();
+    cleanAt = 0;
     long budget = STEP_BYTES + 2 * nextWriteBytes;
     long end = appender.currentSegment();
     deleteUnused();

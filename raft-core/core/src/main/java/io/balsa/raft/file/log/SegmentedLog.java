@@ -193,10 +193,7 @@ public final class SegmentedLog implements LogStore {
     lock.writeLock().lock();
     try {
       batch.hardState().ifPresent(index::setHardState);
-      if (batch.resetTo().isPresent()) {
-        index.reset(batch.resetTo().get());
-        cleaner.markDue();
-      }
+      batch.resetTo().ifPresent(index::reset);
       for (int i = 0; i < locations.length; i++) {
         Entry entry = batch.entries().get(i);
         index.append(entry, locations[i], EntryLayout.sizeOf(entry));

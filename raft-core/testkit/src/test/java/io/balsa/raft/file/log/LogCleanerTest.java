@@ -71,6 +71,22 @@ final class LogCleanerTest {
     }
   }
 
+  @Test
+  void deletionFreesTheSegmentsOfItsGroup() {
+    try (SegmentedLog log = open()) {
+      log.open(GroupId.of(0));
+      for (int batch = 0; batch < 250; batch++) {
+        append(log, 0, entries((long) batch * BATCH_ENTRIES, BATCH_ENTRIES));
+      }
+      Optional<HardState> tombstone = Optional.of(HardState.INITIAL.tombstone());
+      log.persist(
+          List.of(
+              new PersistBatch(
+                  GroupId.of(0), 1, tombstone, Optional.of(SnapshotMeta.NONE), List.of())));
+      assertThat(directory.toFile().list((parent, name) -> name.endsWith(".log"))).hasSize(1);
+    }
+  }
+
   private SegmentedLog open() {
     return SegmentedLog.on(Disk.ofSystemWithoutFlush(), directory, SEGMENT_BYTES);
   }
