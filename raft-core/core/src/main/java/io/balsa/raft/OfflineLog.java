@@ -15,6 +15,7 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -81,7 +82,8 @@ public final class OfflineLog {
       NodeId self,
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
+    Consumer<PersistBatch> writer = batch -> log.persist(List.of(batch));
     return StoredGroups.makeOnlyVoter(
-        log, batch -> log.persist(List.of(batch)), snapshots, group, self, lastApplied, data);
+        log, writer, snapshots, group, self, lastApplied, data, term -> term + 1);
   }
 }

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -71,6 +72,7 @@ public final class HostDriver implements AutoCloseable {
   private final Map<GroupId, GroupDriver<?>> groups = new ConcurrentHashMap<>();
 
   private final Object openLock = new Object();
+  private volatile CompletableFuture<Void> storeCall = CompletableFuture.completedFuture(null);
 
   /** The reason why the host stops or has stopped. Set once. */
   private final AtomicReference<NodeStoppedException> stopReason = new AtomicReference<>();
@@ -185,15 +187,10 @@ public final class HostDriver implements AutoCloseable {
   public <R> GroupDriver<R> createGroup(
       GroupId group, StateMachine<R> stateMachine, Membership initial) {
     checkNotOwnThread();
-    GroupDriver<R> opened;
-    synchronized (openLock) {
-      checkClosed(group);
-      try {
-        opened = new GroupStartup<>(this, context, group, stateMachine).open(initial, groups);
-      } catch (StorageException e) {
-        throw stopReason.get() == null ? e : stopReason(); // A stopped host has closed its stores.
-      }
-    }
+    GroupDriver<R> opened =
+        whileClosed(
+            group,
+            () -> new GroupStartup<>(this, context, group, stateMachine).open(initial, groups));
     NodeStoppedException reason = stopReason.get();
     if (reason != null) {
       opened.stop(reason);
@@ -205,32 +202,42 @@ public final class HostDriver implements AutoCloseable {
   public void deleteGroup(GroupId group) {
     checkNotOwnThread();
     Optional.ofNullable(groups.get(group)).ifPresent(GroupDriver::close);
-    synchronized (openLock) {
-      checkClosed(group);
-      try {
-        storedGroups.delete(group);
-      } catch (StorageException e) {
-        throw stopReason.get() == null ? e : stopReason();
-      }
-    }
+    var unused =
+        whileClosed(
+            group,
+            () -> {
+              storedGroups.delete(group);
+              return true;
+            });
     log.info("{}: deleted its replica of {}", context.self(), group);
   }
 
   /** See {@link io.balsa.raft.RaftHost#makeOnlyVoter}. */
   public void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
     checkNotOwnThread();
-    synchronized (openLock) {
-      checkClosed(group);
-      storedGroups.makeOnlyVoter(group, lastApplied);
-    }
+    var unused = whileClosed(group, () -> storedGroups.makeOnlyVoter(group, lastApplied));
   }
 
-  private void checkClosed(GroupId group) {
+  /** Uses the stores for a group that isn't open. A stopping host waits for the call before it closes them. */
+  private <T> T whileClosed(GroupId group, Supplier<T> call) {
     if (group.equals(GroupId.HOST)) {
       throw new IllegalArgumentException(group + " is reserved for messages between hosts");
     }
-    if (groups.containsKey(group)) {
-      throw new IllegalArgumentException(group + " is already open on this host");
+    synchronized (openLock) {
+      if (groups.containsKey(group)) {
+        throw new IllegalArgumentException(group + " is already open on this host");
+      }
+      storeCall = new CompletableFuture<>();
+      try {
+        if (stopReason.get() != null) {
+          throw stopReason();
+        }
+        return call.get();
+      } catch (StorageException e) {
+        throw stopReason.get() == null ? e : stopReason();
+      } finally {
+        storeCall.complete(null);
+      }
     }
   }
 
@@ -418,6 +425,7 @@ public final class HostDriver implements AutoCloseable {
     context.peerSender().close();
     CompletableFuture<Void> idle =
         CompletableFuture.allOf(
+            storeCall,
             eventLoop.stop(),
             context.writer().stop(reason),
             context.applyThreads().stop(),

@@ -11,6 +11,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Lists, deletes and recovers the replicas in a host's stores. Any thread may list them; the host serializes all other calls.
@@ -86,16 +88,16 @@ public final class StoredGroups {
     }
   }
 
-  void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
-    var unused =
-        makeOnlyVoter(
-            host.logStore(),
-            batch -> driver.await(host.writer().write(batch)),
-            host.snapshotStore(),
-            group,
-            host.self(),
-            lastApplied,
-            Membership::data);
+  MembershipEntry makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
+    return makeOnlyVoter(
+        host.logStore(),
+        batch -> driver.await(host.writer().write(batch)),
+        host.snapshotStore(),
+        group,
+        host.self(),
+        lastApplied,
+        Membership::data,
+        Epochs::next);
   }
 
   /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. The writer blocks until its batch is durable. */
@@ -106,7 +108,8 @@ public final class StoredGroups {
       GroupId group,
       NodeId self,
       Optional<EntryId> lastApplied,
-      Function<Membership, Membership.Data> data) {
+      Function<Membership, Membership.Data> data,
+      LongUnaryOperator nextTerm) {
     RestoredState restored = log.open(group);
     if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
       throw new StorageException(
@@ -116,7 +119,7 @@ public final class StoredGroups {
         GroupRecovery.plan(group, restored, snapshots.latest(group), lastApplied, Membership.NONE);
     recovery.write().ifPresent(writer);
     RestoredState recovered = recovery.log();
-    long term = recovered.hardState().term() + 1;
+    long term = nextTerm.applyAsLong(recovered.hardState().term());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
     Membership old = recovered.membershipAt(recovered.lastIndex()).membership();

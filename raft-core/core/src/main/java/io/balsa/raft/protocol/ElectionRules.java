@@ -49,7 +49,7 @@ final class ElectionRules {
     state.electionTimer.restart(state.now); // wait for another node to become the leader
   }
 
-  private void becomeLeaderless() {
+  void becomeLeaderless() {
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
   }
 

@@ -21,6 +21,7 @@ import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.message.Message.VoteRequest;
 import io.balsa.raft.message.Message.VoteResponse;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.PersistBatch;
@@ -30,6 +31,7 @@ import io.balsa.raft.model.Role;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
+import io.balsa.raft.protocol.membership.Epochs;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -258,6 +260,12 @@ public final class RaftCore {
     }
     detectRemoval(message);
     if (blankDiskGuard.isPending() && !blankDiskGuard.admits(from, message)) {
+      return;
+    }
+    if (message.term() >= Epochs.next(state.term()) && !(message instanceof PreVoteRequest)) {
+      // The group was recovered without this node.
+      electionRules.becomeLeaderless();
+      state.removal.onExcluded(new EntryId(message.term(), Long.MAX_VALUE), false);
       return;
     }
     if (adoptsTerm(message) && message.term() > state.term()) {
