@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 
 /** The wire format of administration. */
 final class AdminCodec {
@@ -31,13 +32,16 @@ final class AdminCodec {
   static AdminRequest request(Bytes encoded) {
     ByteBuffer in = encoded.asByteBuffer();
     return new AdminRequest(
-        AdminRequest.Kind.valueOf(text(in)), text(in), GroupId.of(in.getLong()), id(in), bytes(in));
+        AdminRequest.Kind.valueOf(text(in)), text(in), group(in), id(in), bytes(in));
   }
 
   static Bytes encodeStatus(
-      NodeId host, boolean isServer, List<GroupId> deleted, List<Bytes> replicas) {
-    Writer out = new Writer().text(host.value()).flag(isServer).number(deleted.size());
-    deleted.forEach(group -> out.number(group.value()));
+      NodeId host,
+      boolean isServer,
+      List<GroupId> deleted,
+      List<GroupId> unopened,
+      List<Bytes> replicas) {
+    Writer out = new Writer().text(host.value()).flag(isServer).groups(deleted).groups(unopened);
     replicas.forEach(out::bytes);
     return out.finish();
   }
@@ -47,9 +51,12 @@ final class AdminCodec {
     var host =
         new HostStatus(
             NodeId.of(text(in)), endpoint, in.get() != 0, new TreeMap<>(), new TreeSet<>());
-    for (long left = in.getLong(); left > 0; left--) {
-      host.deleted().add(GroupId.of(in.getLong()));
-    }
+    repeat(in, () -> host.deleted().add(group(in)));
+    repeat(
+        in,
+        () ->
+            host.replicas()
+                .computeIfAbsent(group(in), id -> ReplicaStatus.unopened(host.id(), id)));
     while (in.hasRemaining()) {
       ReplicaStatus replica = replica(host.id(), bytes(in).asByteBuffer());
       host.replicas().put(replica.group(), replica);
@@ -74,7 +81,7 @@ final class AdminCodec {
   private static ReplicaStatus replica(NodeId host, ByteBuffer in) {
     return new ReplicaStatus(
         host,
-        GroupId.of(in.getLong()),
+        group(in),
         Role.valueOf(text(in)),
         Participation.valueOf(text(in)),
         in.get() != 0,
@@ -83,6 +90,14 @@ final class AdminCodec {
         in.getLong(),
         id(in),
         Membership.decode(bytes(in)));
+  }
+
+  private static void repeat(ByteBuffer in, Runnable readItem) {
+    LongStream.range(0, in.getLong()).forEach(item -> readItem.run());
+  }
+
+  private static GroupId group(ByteBuffer in) {
+    return GroupId.of(in.getLong());
   }
 
   private static EntryId id(ByteBuffer in) {
@@ -124,6 +139,12 @@ final class AdminCodec {
 
     Writer id(EntryId value) {
       return number(value.term()).number(value.index());
+    }
+
+    Writer groups(List<GroupId> groups) {
+      number(groups.size());
+      groups.forEach(group -> number(group.value()));
+      return this;
     }
 
     Bytes finish() {

@@ -11,7 +11,7 @@ final class AdminCommands {
       """
       commands (separate the items of a list with commas):
         status | ready ENDPOINT | repair | rebalance ENDPOINTS | balance-leaders
-        create GROUP ENDPOINTS | delete GROUP | recover GROUP [LOST_IDS]
+        create GROUP ENDPOINTS | delete GROUP | recover GROUP LOST_IDS
         add GROUP ENDPOINT | remove GROUP ID | move GROUP ID ENDPOINT
         lead GROUP ID | priority GROUP ID NUMBER\
       """;
@@ -29,7 +29,6 @@ final class AdminCommands {
       case "balance-leaders/0" -> admin.balanceLeaders();
       case "create/2" -> admin.createGroup(group(words), list(words.get(2)));
       case "delete/1" -> admin.deleteGroup(group(words));
-      case "recover/1" -> admin.recoverGroup(group(words), List.of());
       case "recover/2" ->
           admin.recoverGroup(group(words), list(words.get(2)).stream().map(NodeId::of).toList());
       case "add/2" -> admin.addMember(group(words), words.get(2));

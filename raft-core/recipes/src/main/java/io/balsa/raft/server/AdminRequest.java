@@ -21,7 +21,8 @@ record AdminRequest(Kind kind, String host, GroupId group, EntryId membershipMax
     LEAVE,
     CREATE,
     JOIN,
-    DELETE,
+    DELETE_REPLICA,
+    DELETE_GROUP,
     RECOVER
   }
 }

@@ -13,6 +13,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -36,7 +37,7 @@ public final class AdminService implements ClientHandler {
   private final Function<GroupId, List<RaftNode<?>>> nodes;
   private final @Nullable Replicas<?> replicas;
   private final Predicate<Optional<X509Certificate>> isAllowed;
-  private final RaftRuntime.Lane timers;
+  final RaftRuntime.Lane timers;
 
   /** Runs the steps that block, one at a time. */
   final RaftRuntime.Lane lane;
@@ -88,7 +89,8 @@ public final class AdminService implements ClientHandler {
       case LEAVE -> onLane(() -> node(group).leave());
       case CREATE -> onLane(() -> server().create(group, Membership.decode(body)));
       case JOIN -> onLane(() -> server().join(group, Membership.decode(body)));
-      case DELETE -> onLane(() -> server().delete(group, request.membershipMax()));
+      case DELETE_REPLICA -> onLane(() -> server().deleteReplica(group, request.membershipMax()));
+      case DELETE_GROUP -> onLane(() -> server().deleteGroup(group));
       case RECOVER -> onLane(() -> server().recover(group, request.membershipMax()));
     };
   }
@@ -101,17 +103,15 @@ public final class AdminService implements ClientHandler {
   }
 
   private CompletableFuture<Bytes> status(GroupId asked) {
-    List<RaftNode<?>> selected = nodes.apply(asked);
-    List<GroupId> deleted =
-        replicas == null
-            ? List.of()
-            : replicas.host.deletedGroups().stream().filter(group -> covers(asked, group)).toList();
+    List<GroupId> deleted = select(asked, replicas == null ? Set.of() : replicas.deleted);
+    List<GroupId> unopened = select(asked, replicas == null ? Set.of() : replicas.unopened);
     CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
     timers.schedule(READY_WITHIN, () -> tooLate.complete(false));
-    var all = selected.stream().map(node -> status(node, tooLate)).toList();
+    var all = nodes.apply(asked).stream().map(node -> status(node, tooLate)).toList();
     return CompletableFuture.allOf(all.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> all.stream().map(CompletableFuture::join).toList())
-        .thenApply(list -> AdminCodec.encodeStatus(self, replicas != null, deleted, list));
+        .thenApply(
+            list -> AdminCodec.encodeStatus(self, replicas != null, deleted, unopened, list));
   }
 
   private static CompletableFuture<Bytes> status(
@@ -119,6 +119,10 @@ public final class AdminService implements ClientHandler {
     return tooLate.applyToEither(
         node.readBarrier().handle((index, failure) -> failure == null),
         isReady -> AdminCodec.encodeReplica(node.status(), isReady, node.stopped().isDone()));
+  }
+
+  private static List<GroupId> select(GroupId asked, Set<GroupId> groups) {
+    return groups.stream().filter(group -> covers(asked, group)).toList();
   }
 
   private static boolean covers(GroupId asked, GroupId group) {

@@ -63,20 +63,24 @@ final class ClusterView {
         .max(Comparator.comparing(ReplicaStatus::last));
   }
 
-  /** Whether only tombstones and empty replicas are left. A first host with a new volume opens empty initial groups. */
   boolean isDeleted(GroupId group) {
-    return newest(group).isEmpty()
-        && hosts.values().stream().anyMatch(host -> host.deleted().contains(group));
+    return hosts.values().stream().anyMatch(host -> host.deleted().contains(group));
   }
 
-  /** Returns the leader, provided that its membership is committed and not joint. */
+  /** Returns the only leader, provided that its membership is committed and not joint. */
   ReplicaStatus leader(GroupId group) {
-    ReplicaStatus leader = replicas(group).filter(ReplicaStatus::isLeader).findFirst().orElse(null);
-    if (leader == null) {
+    var leaders = replicas(group).filter(ReplicaStatus::isLeader).toList();
+    if (leaders.size() > 1) {
+      throw new Pending(
+          "%s exists twice, on %s. Stop the hosts with the wrong data"
+              .formatted(group, leaders.stream().map(ReplicaStatus::membership).toList()));
+    }
+    if (leaders.isEmpty()) {
       throw new Pending(
           "%s has no leader; replicas that answer: %s. Start its other hosts, or recover or delete the group"
               .formatted(group, replicas(group).map(ReplicaStatus::host).toList()));
     }
+    ReplicaStatus leader = leaders.get(0);
     if (leader.membership().isJoint() || leader.appliedIndex() < leader.membershipId().index()) {
       throw new Pending("a membership change is in progress");
     }

@@ -1,7 +1,6 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
@@ -10,6 +9,7 @@ import io.balsa.raft.model.Participation;
 import io.balsa.raft.server.AdminRequest.Kind;
 import io.balsa.raft.server.Reconciler.Pending;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,22 +21,21 @@ import java.util.stream.Stream;
 
 /** The operations on one group. Each returns if the view shows its goal. Otherwise, it acts and throws {@link Pending}. */
 record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
-  private static final EntryId ANY_MEMBERSHIP = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
+  /** Returns these steps, unless the group was deleted. */
+  GroupSteps existing() {
+    if (view.isDeleted(group)) {
+      throw new IllegalArgumentException(group + " was deleted. Give a new group another id");
+    }
+    return this;
+  }
 
   void create(Collection<String> endpoints) {
-    if (view.isDeleted(group)) {
-      throw new IllegalArgumentException(group + " was deleted. Give the new group another id");
-    }
     SortedMap<NodeId, String> hosts = view.idsAt(endpoints);
     Membership initial =
-        view.newest(group)
+        view.replicas(group)
+            .filter(replica -> !replica.membership().voters().isEmpty())
+            .max(Comparator.comparing(ReplicaStatus::last))
             .map(ReplicaStatus::membership)
-            .or(
-                () ->
-                    view.replicas(group)
-                        .map(ReplicaStatus::membership)
-                        .filter(m -> !m.voters().isEmpty())
-                        .findFirst())
             .orElse(Membership.ofVoters(hosts.keySet()).withEndpoints(hosts));
     if (!initial.voters().equals(hosts.keySet())) {
       throw new IllegalArgumentException(group + " already exists on " + initial.voters());
@@ -53,7 +52,8 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
     }
     Membership membership =
         view.newest(group).map(ReplicaStatus::membership).orElse(Membership.NONE);
-    Set<NodeId> silent = silent(membership);
+    Set<NodeId> silent = membership.members();
+    silent.removeAll(view.hosts.keySet());
     // Silent learners count, because they may have been promoted.
     if (2 * silent.size() > membership.voters().size()
         || (membership.isJoint() && 2 * silent.size() > membership.outgoingVoters().size())) {
@@ -61,15 +61,18 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
           silent
               + " don't answer, and could continue the group. Start them, or recover the group first");
     }
-    view.hosts.values().forEach(host -> reconciler.send(host, Kind.DELETE, group, ANY_MEMBERSHIP));
+    deleteEverywhere();
+  }
+
+  private void deleteEverywhere() {
+    view.hosts.keySet().forEach(host -> send(host, Kind.DELETE_GROUP, Bytes.EMPTY));
   }
 
   void add(String endpoint) {
     NodeId host = view.idAt(endpoint);
     boolean isVoter = members().isVoter(host);
     if (!isVoter && !members().promotable().contains(host)) {
-      join(host);
-      throw change(asLearner(host, true).withEndpoints(Map.of(host, endpoint)));
+      throw addLearner(host, endpoint, true);
     }
     if (!endpoint.equals(members().endpoints().get(host))) {
       throw change(leader().unchanged().withEndpoints(Map.of(host, endpoint)));
@@ -86,8 +89,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
           "can't move %s from %s to %s: it has %s".formatted(group, from, to, now));
     }
     if (!now.contains(to) || now.promotable().contains(to)) {
-      join(to);
-      throw change(asLearner(to, false).withEndpoints(Map.of(to, endpoint)));
+      throw addLearner(to, endpoint, false);
     }
     if (now.contains(from)) {
       awaitReady(to);
@@ -115,6 +117,15 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
     deleteFormerReplicas();
   }
 
+  /** Removes the learners that abandoned moves have left. */
+  void removeLearners() {
+    Membership now = members();
+    if (!now.learners().equals(now.promotable())) {
+      throw change(changeTo(now.voters(), now.promotable(), now.promotable()));
+    }
+    deleteFormerReplicas();
+  }
+
   void lead(NodeId target) {
     if (!members().isVoter(target)) {
       throw new IllegalArgumentException(target + " isn't a voter of " + group);
@@ -136,9 +147,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
 
   void repair() {
     if (view.isDeleted(group)) {
-      view.replicas(group)
-          .forEach(
-              empty -> reconciler.send(view.host(empty.host()), Kind.DELETE, group, EntryId.ZERO));
+      deleteEverywhere();
       return;
     }
     deleteFormerReplicas();
@@ -160,8 +169,12 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
         view.newest(group)
             .orElseThrow(() -> new Pending("no host that answers has data of the group"));
     Membership membership = survivor.membership();
-    if (!lost.containsAll(silent(membership))) {
-      throw new Pending(silent(membership) + " don't answer. Start them, or name them as lost");
+    Set<NodeId> missing = membership.members();
+    missing.removeIf(member -> view.has(group, member, replica -> replica.last().index() > 0));
+    if (!lost.containsAll(missing)) {
+      throw new Pending(
+          missing
+              + " don't answer, or have no data. Start all hosts, because the group may have moved, or name them as lost");
     }
     Predicate<NodeId> hasData =
         voter -> view.has(group, voter, replica -> replica.participation() == Participation.MEMBER);
@@ -191,6 +204,13 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
     throw new Pending(member + " hasn't caught up; see its log");
   }
 
+  /** A former replica on the host may be damaged, or have entries that a recovery has discarded. */
+  private Pending addLearner(NodeId host, String endpoint, boolean isPromotable) {
+    deleteFormerReplicas();
+    join(host);
+    return change(asLearner(host, isPromotable).withEndpoints(Map.of(host, endpoint)));
+  }
+
   private void join(NodeId host) {
     if (view.host(host).isServer()) {
       send(host, Kind.JOIN, members().encode());
@@ -202,7 +222,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
     view.replicas(group)
         .map(replica -> view.host(replica.host()))
         .filter(host -> host.isServer() && !members().contains(host.id()))
-        .forEach(host -> reconciler.send(host, Kind.DELETE, group, leader().last()));
+        .forEach(host -> reconciler.send(host, Kind.DELETE_REPLICA, group, leader().last()));
   }
 
   private MembershipChange asLearner(NodeId node, boolean isPromotable) {
@@ -247,12 +267,6 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
 
   private Membership members() {
     return leader().membership();
-  }
-
-  private Set<NodeId> silent(Membership membership) {
-    Set<NodeId> silent = membership.members();
-    silent.removeAll(view.hosts.keySet());
-    return silent;
   }
 
   private static boolean isMajority(Set<NodeId> voters, Predicate<NodeId> condition) {

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  *
  * @param endpoint where the client has reached the host
  * @param isServer true for a {@link RaftServer}, false for a single node
- * @param deleted the groups whose replicas were deleted here, because they have moved or no longer exist
+ * @param deleted the groups that this host knows to be deleted
  */
 public record HostStatus(
     NodeId id,

@@ -63,6 +63,7 @@ public final class RaftAdmin {
                     .map(newest -> newest.membership().contains(host))
                     .orElse(view.host(host).replicas().containsKey(group));
             if ((isMember || !view.host(host).isServer())
+                && !view.isDeleted(group)
                 && !view.has(group, host, ReplicaStatus::isReady)) {
               throw new Reconciler.Pending(group + " isn't ready on " + host + "; see the status");
             }
@@ -75,9 +76,9 @@ public final class RaftAdmin {
     run(group, endpoints, steps -> steps.create(endpoints));
   }
 
-  /** Deletes a group and its data. A minority of its hosts may be down; repeat the call when they are back. */
+  /** Deletes a group and its data. A minority of its hosts may be down; {@link #repair} frees their space later. */
   public void deleteGroup(GroupId group) {
-    run(group, List.of(), GroupSteps::delete);
+    reconciler.run(group, List.of(), view -> new GroupSteps(reconciler, view, group).delete());
   }
 
   /** Adds a voter, and waits until it has caught up. For a member, sets its endpoint, and readmits it if it has lost its data. */
@@ -117,12 +118,7 @@ public final class RaftAdmin {
           move ->
               moveReplica(move.group(), move.from(), Objects.requireNonNull(hosts.get(move.to()))));
     } while (next.isPresent());
-    for (GroupId group : view.groups()) {
-      Membership membership = view.leader(group).membership();
-      membership.learners().stream() // left by moves that were abandoned
-          .filter(learner -> !membership.promotable().contains(learner))
-          .forEach(learner -> removeMember(group, learner));
-    }
+    view.groups().forEach(group -> run(group, List.of(), GroupSteps::removeLearners));
     balanceLeaders();
   }
 
@@ -134,7 +130,7 @@ public final class RaftAdmin {
     List<String> failures = new ArrayList<>();
     for (GroupId group : groups()) {
       try {
-        run(group, List.of(), GroupSteps::repair);
+        reconciler.run(group, List.of(), view -> new GroupSteps(reconciler, view, group).repair());
       } catch (IllegalStateException e) {
         log.warn("can't repair {}", e.getMessage());
         failures.add(String.valueOf(e.getMessage()));
@@ -165,8 +161,8 @@ public final class RaftAdmin {
    * replicas are deleted. <b>Commands that no survivor has received are lost.</b> Afterwards, {@linkplain #addMember add
    * members}, and restart the clients. Doesn't change a group that has a majority.
    *
-   * @param lost all members that don't answer. <b>They must never start with their old data again</b>: they could elect a
-   *     leader, which overwrites the recovered group
+   * @param lost all members that don't answer, or have no data. <b>Don't start a majority of them with their old data</b>: until
+   *     they reach the recovered group, they accept commands, which are lost
    */
   public void recoverGroup(GroupId group, Collection<NodeId> lost) {
     run(group, List.of(), steps -> steps.recover(lost));
@@ -186,6 +182,7 @@ public final class RaftAdmin {
   }
 
   private void run(GroupId group, Collection<String> required, Consumer<GroupSteps> step) {
-    reconciler.run(group, required, view -> step.accept(new GroupSteps(reconciler, view, group)));
+    reconciler.run(
+        group, required, view -> step.accept(new GroupSteps(reconciler, view, group).existing()));
   }
 }

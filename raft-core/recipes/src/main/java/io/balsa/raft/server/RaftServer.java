@@ -75,6 +75,7 @@ public final class RaftServer<R> implements AutoCloseable {
   public void close() {
     admin.lane.close();
     replicas.close();
+    admin.timers.close();
   }
 
   /** Configures one server. Not thread-safe. */
@@ -119,7 +120,8 @@ public final class RaftServer<R> implements AutoCloseable {
 
     /**
      * Creates the groups 0 to {@code count - 1} on the first hosts, which must all be running for the first election. Use the
-     * same arguments on all hosts and at each start: later hosts ignore them, and moved or deleted replicas don't return.
+     * same arguments on all hosts: later hosts ignore them, and moved or deleted replicas don't return.
+     * Once the groups exist, omit the call: if all first hosts lost their data, they would create the groups a second time.
      */
     public Builder<R> initialGroups(int count, Collection<NodeId> firstHosts) {
       initialGroups.clear();
@@ -174,7 +176,8 @@ public final class RaftServer<R> implements AutoCloseable {
      * Starts the server, and blocks until it has opened its groups. Doesn't wait for other hosts. Closes everything on failure.
      *
      * @throws InvalidConfigException if the directory belongs to another host, or the transport is missing or can't listen
-     * @throws io.balsa.raft.model.StorageException if the directory is in use, or a group can't be recovered
+     * @throws io.balsa.raft.model.StorageException if the directory is in use or damaged. A group that can't be opened is only
+     *     logged and shown as stopped, unless no other group can be opened either
      */
     public RaftServer<R> start() {
       host.transport(transport());

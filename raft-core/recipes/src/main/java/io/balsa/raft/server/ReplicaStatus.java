@@ -9,10 +9,10 @@ import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
 
 /**
- * The state of one replica. Most components are those of {@link NodeStatus}.
+ * The state of one replica. Most components are those of {@link io.balsa.raft.NodeStatus}.
  *
  * @param isReady whether the replica has just served a linearizable read: its group has a majority, and it has caught up
- * @param isStopped whether the replica has stopped, for example because its state machine has failed
+ * @param isStopped whether the replica has failed, or can't be opened
  * @param last the last entry of the log
  */
 public record ReplicaStatus(
@@ -26,6 +26,21 @@ public record ReplicaStatus(
     long appliedIndex,
     EntryId membershipId,
     Membership membership) {
+
+  static ReplicaStatus unopened(NodeId host, GroupId group) {
+    EntryId none = EntryId.ZERO;
+    return new ReplicaStatus(
+        host,
+        group,
+        Role.FOLLOWER,
+        Participation.BLANK,
+        false,
+        true,
+        none,
+        0,
+        none,
+        Membership.NONE);
+  }
 
   /** Whether this replica leads, and a majority has just confirmed it. */
   public boolean isLeader() {

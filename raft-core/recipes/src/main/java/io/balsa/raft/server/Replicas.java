@@ -6,6 +6,7 @@ import io.balsa.raft.client.ClientService;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
@@ -16,8 +17,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +34,11 @@ final class Replicas<R> {
 
   final RaftHost host;
   final Map<GroupId, Replica<R>> open = new ConcurrentSkipListMap<>();
+  final Set<GroupId> unopened = new ConcurrentSkipListSet<>();
+
+  /** The groups that no longer exist anywhere. A tombstone can't tell, because a move also leaves one. */
+  final Set<GroupId> deleted = new ConcurrentSkipListSet<>();
+
   private final RaftServer.Builder<R> settings;
   private final ClientService clients;
 
@@ -41,13 +50,34 @@ final class Replicas<R> {
 
   /** Finishes interrupted deletions, and opens the stored and the initial groups. */
   void start() {
+    onDisk(
+        settings.directory.resolve("deleted"),
+        marks -> {
+          settings.disk.createDirectories(marks);
+          settings.disk.list(marks).stream()
+              .filter(name -> name.matches("g\\d+"))
+              .forEach(name -> deleted.add(GroupId.of(Long.parseLong(name.substring(1)))));
+        });
+    deleted.stream().filter(Predicate.not(host.deletedGroups()::contains)).forEach(this::delete);
     Map<GroupId, Membership> groups = new TreeMap<>(settings.initialGroups);
     host.groups().forEach(group -> groups.putIfAbsent(group, Membership.NONE));
     for (GroupId group : host.deletedGroups()) {
       groups.remove(group);
       deleteState(group);
     }
-    groups.forEach(this::open);
+    for (var group : groups.entrySet()) {
+      try {
+        open(group.getKey(), group.getValue());
+      } catch (RuntimeException e) {
+        unopened.add(group.getKey());
+        boolean isLocal = !(e instanceof NodeStoppedException) && !open.containsKey(group.getKey());
+        if (!isLocal || unopened.size() == groups.size()) {
+          throw e;
+        }
+        log.error(
+            "{}: starting without {}, which can't be opened", settings.self, group.getKey(), e);
+      }
+    }
   }
 
   Stream<RaftNode<?>> nodes() {
@@ -67,16 +97,27 @@ final class Replicas<R> {
   /** Opens an empty replica, unless one exists, and lets the members connect. */
   void join(GroupId group, Membership current) {
     current.endpoints().forEach(settings.transport()::setEndpoint);
-    if (!open.containsKey(group)) {
+    if (!open.containsKey(group) && !deleted.contains(group)) {
       open(group, Membership.NONE);
     }
   }
 
-  void delete(GroupId group, EntryId membershipMax) {
+  void deleteGroup(GroupId group) {
+    onDisk(settings.directory.resolve("deleted/" + group), settings.disk::createDirectories);
+    deleted.add(group);
+    delete(group);
+  }
+
+  void deleteReplica(GroupId group, EntryId membershipMax) {
     requireNotNewer(group, membershipMax);
+    delete(group);
+  }
+
+  private void delete(GroupId group) {
     host.deleteGroup(group);
     close(group);
     open.remove(group);
+    unopened.remove(group);
     deleteState(group);
   }
 
@@ -117,6 +158,7 @@ final class Replicas<R> {
       throw e;
     }
     open.put(group, new Replica<>(node, machine));
+    unopened.remove(group);
     settings.onOpen.accept(node);
     node.start();
     clients.add(node, settings.codec, settings.sessionLimits, node::query);
@@ -126,22 +168,30 @@ final class Replicas<R> {
     if (host.deletedGroups().contains(group)) {
       deleteState(group); // An earlier attempt may have failed.
     }
-    try {
-      settings.disk.createDirectories(directory(group));
-    } catch (IOException e) {
-      throw new StorageException("can't create " + directory(group) + ": " + e, e);
-    }
+    onDisk(directory(group), settings.disk::createDirectories);
     return settings.machines.apply(group, directory(group));
   }
 
   private void deleteState(GroupId group) {
+    onDisk(
+        directory(group),
+        state -> {
+          if (settings.disk.exists(state)) {
+            settings.disk.deleteAll(state);
+            settings.disk.force(settings.directory.resolve("state"));
+          }
+        });
+  }
+
+  private interface DiskStep {
+    void run(Path path) throws IOException;
+  }
+
+  private static void onDisk(Path path, DiskStep step) {
     try {
-      if (settings.disk.exists(directory(group))) {
-        settings.disk.deleteAll(directory(group));
-        settings.disk.force(settings.directory.resolve("state"));
-      }
+      step.run(path);
     } catch (IOException e) {
-      throw new StorageException("can't delete " + directory(group) + ": " + e, e);
+      throw new StorageException("can't update " + path + ": " + e, e);
     }
   }
 

@@ -18,6 +18,7 @@ import io.balsa.raft.testkit.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -147,8 +148,9 @@ class RaftAdminTest {
           servers.restart("n2");
           servers.admin.deleteGroup(G0);
           servers.restart("n3");
-          assertThatThrownBy(servers.admin::repair).hasMessageContaining("g0 has no leader");
-          servers.admin.deleteGroup(G0);
+          assertThatThrownBy(() -> servers.admin.recoverGroup(G0, List.of(N1, N2)))
+              .hasMessageContaining("was deleted");
+          List.of("n2", "n4", "n5").forEach(servers::restart);
           servers.replaceVolume("n1");
           servers.admin.repair();
           assertThat(servers.storing(G0)).isEmpty();
@@ -179,6 +181,85 @@ class RaftAdminTest {
           assertThat(servers.storing(G9)).contains("n5").doesNotContain("n4");
           servers.admin.addMember(G9, "n4");
           assertThat(servers.increment(G9)).isEqualTo(2);
+        });
+  }
+
+  @Test
+  void lostMajorityThatReturnsCannotOverwriteTheRecoveredGroup() {
+    simulate(
+        1,
+        servers -> {
+          servers.crash("n3");
+          servers.increment(G0);
+          servers.increment(G0);
+          List.of("n1", "n2").forEach(servers::crash);
+          servers.restart("n3");
+          servers.admin.recoverGroup(G0, List.of(N1, N2));
+          assertThat(servers.incrementAsNewClient(G0)).isOne();
+          servers.crash("n3");
+          List.of("n1", "n2").forEach(servers::restart);
+          List.of(N1, N2, N1, N2, N1).forEach(id -> servers.admin.transferLeadership(G0, id));
+          servers.restart("n3");
+          assertThat(servers.incrementAsNewClient(G0)).isEqualTo(2);
+          servers.admin.addMember(G0, "n1");
+          servers.admin.transferLeadership(G0, N1);
+          assertThat(servers.incrementAsNewClient(G0)).isEqualTo(3);
+        });
+  }
+
+  @Test
+  void hostsThatAGroupHasLeftDoNotDecideItsFate() {
+    simulate(
+        1,
+        servers -> {
+          servers.crash("n1");
+          moveToLaterHosts(servers);
+          List.of("n4", "n5").forEach(servers::crash);
+          assertThatThrownBy(() -> servers.admin.deleteGroup(G0))
+              .hasMessageContaining("knows the group");
+          servers.restart("n1");
+          assertThatThrownBy(() -> servers.admin.recoverGroup(G0, List.of(NodeId.of("n4"))))
+              .hasMessageContaining("[n2, n3] don't answer, or have no data");
+        });
+  }
+
+  @Test
+  void groupThatWasCreatedAgainDoesNotDisplaceTheOriginal() {
+    simulate(
+        1,
+        servers -> {
+          moveToLaterHosts(servers);
+          List.of("n4", "n5").forEach(servers::crash);
+          FIRST.forEach(servers::crash);
+          FIRST.forEach(servers::replaceVolume);
+          List.of(N1, N2, N1, N2, N1, N2).forEach(id -> servers.admin.transferLeadership(G0, id));
+          List.of("n4", "n5").forEach(servers::restart);
+          assertThatThrownBy(servers.admin::repair).hasMessageContaining("g0 exists twice");
+          assertThat(servers.storing(G0)).isEqualTo(ALL);
+        });
+  }
+
+  private static void moveToLaterHosts(Servers servers) {
+    servers.admin.moveReplica(G0, N1, "n4");
+    servers.admin.moveReplica(G0, N2, "n5");
+    servers.admin.removeMember(G0, N3);
+  }
+
+  @Test
+  void damagedReplicaSparesTheOtherGroupsAndCanBeReplaced() {
+    simulate(
+        1,
+        servers -> {
+          servers.increment(G0);
+          servers.damaged = Set.of("n1/g0");
+          servers.restart("n1");
+          assertThat(servers.count(ReplicaStatus::isReady)).startsWith(3L);
+          assertThat(servers.count(ReplicaStatus::isStopped)).startsWith(1L);
+          servers.admin.removeMember(G0, N1);
+          assertThat(servers.storing(G0)).containsExactly("n2", "n3");
+          servers.damaged = Set.of();
+          servers.admin.addMember(G0, "n1");
+          assertThat(servers.count(ReplicaStatus::isReady)).startsWith(4L);
         });
   }
 

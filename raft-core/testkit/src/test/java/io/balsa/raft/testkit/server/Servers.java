@@ -7,6 +7,7 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.ReplicaStatus;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -43,6 +45,10 @@ final class Servers {
   final RaftAdmin admin;
   boolean allowsAdministration = true;
   int closedMachines;
+
+  /** The replicas whose state machines can't be opened, such as "n1/g0". */
+  Set<String> damaged = Set.of();
+
   private final Map<String, SimDisk> disks = new TreeMap<>();
   private final Map<String, SimProcess> processes = new TreeMap<>();
 
@@ -100,7 +106,7 @@ final class Servers {
     processes.put(host, process);
     var builder =
         RaftServer.builder(
-                NodeId.of(host), DATA, (group, directory) -> new Counter(), ResultCodec.LONG)
+                NodeId.of(host), DATA, (group, directory) -> open(host, group), ResultCodec.LONG)
             .transport(new SimTransport(network, process, NodeId.of(host)))
             .runtime(process)
             .disk(disk(host).mount(process), 64 << 10)
@@ -110,6 +116,13 @@ final class Servers {
       builder.allowAdministration(certificate -> true);
     }
     process.spawn(builder::start);
+  }
+
+  private Counter open(String host, GroupId group) {
+    if (damaged.contains(host + "/" + group)) {
+      throw new StorageException("damaged");
+    }
+    return new Counter();
   }
 
   void crash(String host) {
@@ -135,6 +148,13 @@ final class Servers {
 
   long increment(GroupId group) {
     return world.join(propose(group));
+  }
+
+  /** Uses a new session, which can't be ahead of a recovered group. */
+  long incrementAsNewClient(GroupId group) {
+    try (RaftClient fresh = connect(world.newProcess("client"), 15)) {
+      return world.join(fresh.group(group, ResultCodec.LONG).propose(Bytes.ofLong(1)));
+    }
   }
 
   /** Returns the hosts that have a directory for the group. */
