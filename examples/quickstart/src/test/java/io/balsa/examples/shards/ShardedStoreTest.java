@@ -1,16 +1,28 @@
 package io.balsa.examples.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.examples.shards.ShardedStore.Shard;
+import io.balsa.kv.testkit.cluster.CertificateAuthority;
 import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.testkit.simulator.RunScope;
 import io.balsa.raft.testkit.simulator.SimDurableWorkload;
 import io.balsa.raft.testkit.simulator.SimOptions;
 import io.balsa.raft.testkit.simulator.Simulator;
+import io.balsa.raft.transport.netty.NettyDialer;
+import io.balsa.raft.transport.netty.NettyTransport;
+import io.balsa.raft.transport.netty.PeerIdentity;
+import io.balsa.raft.transport.netty.tls.CertificateNames;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.raft.transport.netty.tls.TlsSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,5 +63,41 @@ class ShardedStoreTest {
       ShardedStore.run("admin", b, "recover", "1", "n1");
       assertThat(ShardedStore.run("get", b, "a")).isEqualTo("5");
     }
+  }
+
+  @Test
+  void onlyTheAllowedCertificateAdministers(@TempDir Path dir) {
+    var ca = new CertificateAuthority(dir, "ca");
+    NodeId self = NodeId.of("n1");
+    String endpoint = "127.0.0.1:" + FreePorts.take(1).get(0);
+    var transport =
+        NettyTransport.builder(self)
+            .peer(self, endpoint)
+            .tls(tls(ca, "n1"))
+            .peerIdentity(PeerIdentity.commonName());
+    try (var server =
+            RaftServer.builder(
+                    self, dir.resolve("data"), (group, state) -> new Shard(state), ResultCodec.LONG)
+                .transport(transport.build())
+                .allowAdministration(
+                    client ->
+                        client.flatMap(CertificateNames::commonName).orElse("").equals("admin"))
+                .start();
+        var admin = RaftClient.connect(NettyDialer.tls(tls(ca, "admin")), endpoint);
+        var app = RaftClient.connect(NettyDialer.tls(tls(ca, "app")), endpoint)) {
+      RaftAdmin.of(admin).createGroup(GroupId.DEFAULT, List.of(endpoint));
+      assertThatThrownBy(() -> app.administer(endpoint, Bytes.EMPTY, app.timeout()).join())
+          .hasMessageContaining("doesn't allow administration");
+      assertThat(server.nodes()).hasSize(1);
+    }
+  }
+
+  private static ReloadingTls tls(CertificateAuthority ca, String name) {
+    var own = ca.issue(name);
+    return ReloadingTls.load(
+        TlsSettings.builder()
+            .certificate(own.certificate(), own.key())
+            .trustedAuthorities(ca.certificate())
+            .build());
   }
 }

@@ -8,12 +8,15 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.spi.Snapshot;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /** The wire format of administration. */
 final class AdminCodec {
@@ -23,7 +26,7 @@ final class AdminCodec {
     return new Writer()
         .text(request.kind().name())
         .text(request.host())
-        .number(request.group().value())
+        .group(request.group())
         .id(request.membershipMax())
         .bytes(request.body())
         .finish();
@@ -41,9 +44,13 @@ final class AdminCodec {
       List<GroupId> deleted,
       List<GroupId> unopened,
       List<Bytes> replicas) {
-    Writer out = new Writer().text(host.value()).flag(isServer).groups(deleted).groups(unopened);
-    replicas.forEach(out::bytes);
-    return out.finish();
+    return new Writer()
+        .text(host.value())
+        .flag(isServer)
+        .list(deleted, Writer::group)
+        .list(unopened, Writer::group)
+        .list(replicas, Writer::bytes)
+        .finish();
   }
 
   static HostStatus status(String endpoint, Bytes encoded) {
@@ -51,22 +58,16 @@ final class AdminCodec {
     var host =
         new HostStatus(
             NodeId.of(text(in)), endpoint, in.get() != 0, new TreeMap<>(), new TreeSet<>());
-    repeat(in, () -> host.deleted().add(group(in)));
-    repeat(
-        in,
-        () ->
-            host.replicas()
-                .computeIfAbsent(group(in), id -> ReplicaStatus.unopened(host.id(), id)));
-    while (in.hasRemaining()) {
-      ReplicaStatus replica = replica(host.id(), bytes(in).asByteBuffer());
-      host.replicas().put(replica.group(), replica);
-    }
+    host.deleted().addAll(list(in, () -> group(in)));
+    var replicas = list(in, () -> ReplicaStatus.unopened(host.id(), group(in)));
+    replicas.addAll(list(in, () -> replica(host.id(), bytes(in).asByteBuffer())));
+    replicas.forEach(replica -> host.replicas().put(replica.group(), replica));
     return host;
   }
 
   static Bytes encodeReplica(NodeStatus status, boolean isReady, boolean isStopped) {
     return new Writer()
-        .number(status.group().value())
+        .group(status.group())
         .text(status.role().name())
         .text(status.participation().name())
         .flag(isReady)
@@ -75,6 +76,7 @@ final class AdminCodec {
         .number(status.appliedIndex())
         .id(status.membershipId())
         .bytes(status.membership().encode())
+        .list(status.snapshotTransfers(), Writer::transfer)
         .finish();
   }
 
@@ -89,11 +91,21 @@ final class AdminCodec {
         id(in),
         in.getLong(),
         id(in),
-        Membership.decode(bytes(in)));
+        Membership.decode(bytes(in)),
+        list(in, () -> transfer(in)));
   }
 
-  private static void repeat(ByteBuffer in, Runnable readItem) {
-    LongStream.range(0, in.getLong()).forEach(item -> readItem.run());
+  private static Snapshot.Transfer transfer(ByteBuffer in) {
+    return new Snapshot.Transfer(
+        NodeId.of(text(in)), NodeId.of(text(in)), in.getLong(), in.getLong(), in.getLong());
+  }
+
+  private static <T> List<T> list(ByteBuffer in, Supplier<T> item) {
+    List<T> items = new ArrayList<>();
+    while (in.get() != 0) {
+      items.add(item.get());
+    }
+    return items;
   }
 
   private static GroupId group(ByteBuffer in) {
@@ -141,10 +153,18 @@ final class AdminCodec {
       return number(value.term()).number(value.index());
     }
 
-    Writer groups(List<GroupId> groups) {
-      number(groups.size());
-      groups.forEach(group -> number(group.value()));
-      return this;
+    Writer group(GroupId group) {
+      return number(group.value());
+    }
+
+    void transfer(Snapshot.Transfer value) {
+      text(value.from().value()).text(value.to().value());
+      number(value.totalBytes()).number(value.writtenBytes()).number(value.reusedBytes());
+    }
+
+    <T> Writer list(List<T> items, BiConsumer<Writer, T> write) {
+      items.forEach(item -> write.accept(flag(true), item));
+      return flag(false);
     }
 
     Bytes finish() {

@@ -11,6 +11,7 @@ import io.balsa.raft.server.Reconciler.Pending;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -70,8 +71,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
 
   void add(String endpoint) {
     NodeId host = view.idAt(endpoint);
-    boolean isVoter = members().isVoter(host);
-    if (!isVoter && !members().promotable().contains(host)) {
+    if (!willVote(host)) {
       throw addLearner(host, endpoint, true);
     }
     if (!endpoint.equals(members().endpoints().get(host))) {
@@ -84,14 +84,14 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
   void move(NodeId from, String endpoint) {
     NodeId to = view.idAt(endpoint);
     Membership now = members();
-    if (now.contains(from) == now.isVoter(to) || from.equals(to)) {
+    if (willVote(from) == willVote(to)) {
       throw new IllegalArgumentException(
           "can't move %s from %s to %s: it has %s".formatted(group, from, to, now));
     }
-    if (!now.contains(to) || now.promotable().contains(to)) {
+    if (!now.contains(to)) {
       throw addLearner(to, endpoint, false);
     }
-    if (now.contains(from)) {
+    if (willVote(from)) {
       awaitReady(to);
       var swap =
           changeTo(
@@ -199,7 +199,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
       throw change(asLearner(member, true));
     }
     if (!members().isVoter(member) && view.has(group, member, ReplicaStatus::takesPart)) {
-      reconciler.extendDeadline(); // A snapshot can take any time.
+      reconciler.onCatchingUp(Objects.requireNonNull(view.host(member).replicas().get(group)));
     }
     throw new Pending(member + " hasn't caught up; see its log");
   }
@@ -259,6 +259,10 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
 
   private void send(NodeId host, Kind kind, Bytes body) {
     reconciler.send(view.host(host), kind, group, body);
+  }
+
+  private boolean willVote(NodeId node) {
+    return members().isVoter(node) || members().promotable().contains(node);
   }
 
   private ReplicaStatus leader() {

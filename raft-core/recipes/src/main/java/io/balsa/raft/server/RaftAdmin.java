@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each method blocks until its goal is reached, and is idempotent: after an exception or a crash of any party, repeat the
  * call. It throws an {@link IllegalArgumentException} if the request is impossible, and an {@link IllegalStateException} if it
  * is refused, interrupted, or waits longer than the client's timeout for one group. The time in which a new replica catches up
- * doesn't count.
+ * doesn't count, unless it makes no progress for twenty timeouts.
  *
  * <p>A host that receives replicas must be running. It is named by the endpoint at which its peers and this client reach it.
  */

@@ -7,6 +7,7 @@ import io.balsa.raft.model.GroupId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
 final class Reconciler {
   private static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final int STALLED_TIMEOUTS = 20;
 
   /** Ends a step that has to be repeated. The message says what is missing. */
   static final class Pending extends RuntimeException {
@@ -40,6 +42,8 @@ final class Reconciler {
   private Set<String> known = Set.of();
 
   private long deadline;
+  private List<?> progress = List.of();
+  private long progressAt;
 
   Reconciler(RaftClient client) {
     this.client = client;
@@ -52,6 +56,7 @@ final class Reconciler {
   /** Returns the view with which the step has succeeded. The {@code required} endpoints must answer. */
   ClusterView until(GroupId group, Collection<String> required, Consumer<ClusterView> step) {
     extendDeadline();
+    progress = List.of();
     while (true) {
       try {
         ClusterView view = observe(group, required);
@@ -67,7 +72,18 @@ final class Reconciler {
     }
   }
 
-  void extendDeadline() {
+  /** Waits for a learner while it makes progress. Capturing or restoring a large snapshot shows none for a long time. */
+  void onCatchingUp(ReplicaStatus learner) {
+    long now = client.runtime().nanoTime();
+    List<?> current = List.of(learner.appliedIndex(), learner.snapshotTransfers());
+    progressAt = current.equals(progress) ? progressAt : now;
+    progress = current;
+    if ((now - progressAt) / STALLED_TIMEOUTS < client.timeout().toNanos()) {
+      extendDeadline();
+    }
+  }
+
+  private void extendDeadline() {
     deadline = client.runtime().nanoTime() + client.timeout().toNanos();
   }
 

@@ -7,6 +7,8 @@ import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.spi.Snapshot;
+import java.util.List;
 
 /**
  * The state of one replica. Most components are those of {@link io.balsa.raft.NodeStatus}.
@@ -25,7 +27,8 @@ public record ReplicaStatus(
     EntryId last,
     long appliedIndex,
     EntryId membershipId,
-    Membership membership) {
+    Membership membership,
+    List<Snapshot.Transfer> snapshotTransfers) {
 
   static ReplicaStatus unopened(NodeId host, GroupId group) {
     EntryId none = EntryId.ZERO;
@@ -39,7 +42,8 @@ public record ReplicaStatus(
         none,
         0,
         none,
-        Membership.NONE);
+        Membership.NONE,
+        List.of());
   }
 
   /** Whether this replica leads, and a majority has just confirmed it. */
@@ -57,13 +61,14 @@ public record ReplicaStatus(
 
   @Override
   public String toString() {
-    return "%s %s, %s, applied %d of %d, %s"
+    return "%s %s, %s, applied %d of %d, %s%s"
         .formatted(
             group,
             isStopped ? "STOPPED" : takesPart() ? role : participation,
             isReady ? "ready" : "not ready",
             appliedIndex,
             last.index(),
-            membership);
+            membership,
+            snapshotTransfers.isEmpty() ? "" : ", snapshots " + snapshotTransfers);
   }
 }

@@ -5,17 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.client.ClientService;
+import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.AdminService;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -96,6 +110,56 @@ final class GroupDeletionTest {
     var nodes = List.of(a.open(0, List.of()), b.open(0, all), c.open(0, all));
     runtime.advance(PAUSE);
     assertThat(nodes).allMatch(each -> each.status().leader().isEmpty());
+  }
+
+  @Test
+  void administratorRefillsASingleNode() {
+    var nodes = new ArrayList<>(List.of(a.open(0, all), b.open(0, all), c.open(0, all)));
+    write(nodes.get(0));
+    c.host.deleteGroup(GROUP);
+    nodes.set(2, c.open(0, List.of()));
+    nodes.forEach(
+        node ->
+            ClientService.on(node.transport()).administration(AdminService.of(node, any -> true)));
+
+    RaftAdmin.of(RaftClient.builder(network.dialer(), "a,b,c").runtime(runtime).connect()).repair();
+    assertThat(write(nodes.get(2))).isEqualTo(2);
+    assertThat(nodes.get(2).status().membership().voters()).contains(c.id);
+  }
+
+  @Test
+  void stoppingHostKeepsItsStoresUntilADeletionReturns() {
+    World world = new World(1);
+    world.runAndClose(
+        () -> {
+          SimProcess process = world.newProcess("a");
+          LogStore store = new MemoryLogStore();
+          List<String> calls = new ArrayList<>();
+          InvocationHandler slowOpen =
+              (proxy, method, arguments) -> {
+                if (method.getName().equals("open")) {
+                  var unused = process.await(new CompletableFuture<>(), PAUSE);
+                }
+                calls.add(method.getName());
+                return method.invoke(store, arguments);
+              };
+          Class<?>[] types = {LogStore.class};
+          RaftHost host =
+              RaftHost.builder(a.id)
+                  .runtime(process)
+                  .transport(new MemoryNetwork(process).transport(a.id))
+                  .logStore(
+                      (LogStore)
+                          Proxy.newProxyInstance(getClass().getClassLoader(), types, slowOpen))
+                  .snapshotStore(new MemorySnapshotStore())
+                  .start();
+          var deletion = CompletableFuture.runAsync(() -> host.deleteGroup(GROUP), process::spawn);
+          world.sleep(World.SECOND);
+          process.spawn(host::close);
+          world.sleep(2 * PAUSE.toNanos());
+          assertThat(calls).endsWith("open", "close");
+          assertThat(deletion).isCompletedExceptionally();
+        });
   }
 
   private RaftNode<Long> openAll() {

@@ -12,6 +12,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.ReplicaStatus;
 import io.balsa.raft.spi.Transport;
+import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.SimDialer;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -261,6 +263,55 @@ class RaftAdminTest {
           servers.admin.addMember(G0, "n1");
           assertThat(servers.count(ReplicaStatus::isReady)).startsWith(4L);
         });
+  }
+
+  @Test
+  void moveShowsItsSnapshotAndEndsIfThatStalls() {
+    simulate(
+        1,
+        servers -> {
+          servers.paddingBytes = 1 << 20;
+          LongStream.range(0, 25).forEach(i -> servers.increment(G0));
+          servers.world.sleep(World.SECOND);
+          var move = inBackground(servers, 5, admin -> admin.moveReplica(G0, N1, "n4"));
+          assertThat(servers.world.await(move, 20 * World.SECOND)).isFalse();
+          assertThat(servers.admin.execute(List.of("status")))
+              .containsPattern("to=n4, totalBytes=\\d+, writtenBytes=[1-9]");
+          servers.network.cut(
+              FIRST.stream().map(host -> new Link(host, "n4")).toList(), World.FOREVER);
+          assertThat(servers.world.await(move, 300 * World.SECOND)).isTrue();
+          assertThatThrownBy(move::join).hasMessageContaining("n4 hasn't caught up");
+          assertThatThrownBy(
+                  () -> servers.admin.moveReplica(G0, NodeId.of("n4"), "n5"),
+                  "a learner must not become a fourth voter")
+              .hasMessageContaining("can't move");
+        });
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void concurrentAdministratorsKeepThreeVoters(long seed) {
+    simulate(
+        seed,
+        servers -> {
+          servers.increment(G0);
+          var all =
+              CompletableFuture.allOf(
+                  inBackground(servers, 15, admin -> admin.rebalance(FIRST)),
+                  inBackground(servers, 15, admin -> admin.moveReplica(G0, N1, "n4")),
+                  inBackground(servers, 15, admin -> admin.moveReplica(G0, N1, "n5")));
+          assertThat(servers.world.await(all, 300 * World.SECOND)).isTrue();
+          servers.admin.rebalance(FIRST);
+          assertThat(servers.storing(G0)).isEqualTo(FIRST);
+          assertThat(servers.increment(G0)).isEqualTo(2);
+        });
+  }
+
+  private static CompletableFuture<Void> inBackground(
+      Servers servers, int timeoutSeconds, Consumer<RaftAdmin> operation) {
+    SimProcess operator = servers.world.newProcess("operator");
+    RaftAdmin admin = RaftAdmin.of(servers.connect(operator, timeoutSeconds));
+    return CompletableFuture.runAsync(() -> operation.accept(admin), operator::spawn);
   }
 
   @Test

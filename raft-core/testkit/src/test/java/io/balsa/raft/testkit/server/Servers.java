@@ -6,6 +6,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.RaftAdmin;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -45,6 +47,8 @@ final class Servers {
   final RaftAdmin admin;
   boolean allowsAdministration = true;
   int closedMachines;
+  int paddingBytes;
+  private final RaftConfig config;
 
   /** The replicas whose state machines can't be opened, such as "n1/g0". */
   Set<String> damaged = Set.of();
@@ -63,12 +67,18 @@ final class Servers {
     @Override
     public Snapshot capture() {
       long captured = value;
-      return out -> out.writeLong(captured);
+      byte[] padding = new byte[paddingBytes];
+      new SplittableRandom(1).nextBytes(padding);
+      return out -> {
+        out.writeLong(captured);
+        out.write(padding);
+      };
     }
 
     @Override
     public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
       value = in.readLong();
+      in.skipNBytes(paddingBytes);
     }
 
     @Override
@@ -79,6 +89,15 @@ final class Servers {
 
   Servers(World world) {
     this.world = world;
+    var settings =
+        RaftConfig.builder()
+            .snapshotEveryEntries(20)
+            .keepEntries(5)
+            .snapshotChunkBytes(16 << 10)
+            .snapshotBytesPerSecond(16 << 10);
+    config =
+        (world.seed() % 2 == 0 ? settings.bootstrapQuorum(BootstrapQuorum.MAJORITY) : settings)
+            .build();
     network =
         new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
     ALL.forEach(this::start);
@@ -110,7 +129,7 @@ final class Servers {
             .transport(new SimTransport(network, process, NodeId.of(host)))
             .runtime(process)
             .disk(disk(host).mount(process), 64 << 10)
-            .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
+            .config(config)
             .initialGroups(GROUPS, FIRST.stream().map(NodeId::of).toList());
     if (allowsAdministration) {
       builder.allowAdministration(certificate -> true);
