@@ -8,10 +8,12 @@ import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.spi.Snapshot;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 
 /** Sessions of a durable state machine. The table is stored in the same atomic write as the effects of the commands. */
 final class DurableSessions<R> extends SessionStateMachine<R>
@@ -19,6 +21,9 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   private final DurableStateMachine<R> durable;
   private final SessionRows rows;
   private final SessionJournal journal;
+
+  /** Whether the table may list commands that the stored state lacks. A new node would skip them as duplicates. */
+  private boolean isAheadOfState;
 
   DurableSessions(DurableStateMachine<R> durable, ResultCodec<R> codec, SessionRows rows) {
     super(durable, codec);
@@ -31,15 +36,21 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   /** If the disk is full, all commands already have their results, so the node repeats the call without them. */
   @Override
   void applyBatch(List<Entry> commands, EntryId through, Consumer<SessionResult<R>> results) {
+    isAheadOfState = true;
     rows.atomically(
         () -> {
           super.applyBatch(commands, through, results);
           journal.save(table);
         });
+    isAheadOfState = false;
   }
 
   @Override
   public EntryId lastApplied() {
+    if (isAheadOfState) {
+      throw new IllegalStateException(
+          "a write is unfinished: open the state machine and wrap it again");
+    }
     return durable.lastApplied();
   }
 
@@ -62,7 +73,8 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   @Override
   public OptionalLong checksum() {
     CRC32C crc = new CRC32C();
-    SessionJournal.encode(List.of(table::writeTo)).update(crc);
+    SessionJournal.encode(
+        table::writeTo, new CheckedOutputStream(OutputStream.nullOutputStream(), crc));
     return durable.checksum().stream().map(state -> state ^ (crc.getValue() << 32)).findAny();
   }
 }

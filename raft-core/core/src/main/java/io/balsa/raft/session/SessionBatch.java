@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Applies a batch of entries. Passes only new commands to the user's state machine. */
 final class SessionBatch<R> {
@@ -152,7 +153,7 @@ final class SessionBatch<R> {
     List<Long> ended = table.takeEnded();
     if (!ended.isEmpty() && stateMachine instanceof SessionListener listener) {
       flushAll();
-      ended.forEach(listener::onSessionEnded);
+      call(() -> ended.forEach(listener::onSessionEnded), () -> "the end of a session");
     }
   }
 
@@ -165,21 +166,26 @@ final class SessionBatch<R> {
   private void flush(EntryId through) {
     List<Entry> entries = collected.stream().map(Collected::entry).toList();
     Collector outcomes = new Collector();
+    call(
+        () -> stateMachine.applyAll(entries, through, outcomes),
+        () -> "entry " + outcomes.nextEntry(through));
+    collected.clear();
+    collectedSessions.clear();
+  }
+
+  private void call(Runnable userCode, Supplier<String> place) {
     try {
-      stateMachine.applyAll(entries, through, outcomes);
+      userCode.run();
     } catch (InvalidConfigException e) {
       throw e; // its message is complete
     } catch (RuntimeException e) {
-      String description =
-          stateMachine.getClass().getName() + " failed at entry " + outcomes.nextEntry(through);
+      String description = stateMachine.getClass().getName() + " failed at " + place.get();
       // Never a StorageException.Retryable: the node would repeat the whole batch, but the session
       // table has changed.
       throw e instanceof StorageException
           ? new StorageException(description + ": " + e.getMessage(), e)
           : new IllegalStateException(description, e);
     }
-    collected.clear();
-    collectedSessions.clear();
   }
 
   /** Stores the outcomes of the collected commands. */

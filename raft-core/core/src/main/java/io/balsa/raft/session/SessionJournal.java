@@ -10,27 +10,34 @@ import java.io.DataInputStream;
 import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 
 /**
- * Stores a session table in the rows of a durable state machine. The first row is the whole table. Each further row lists the
- * changes of one batch, about 50 bytes and the result per command. When the changes outgrow the table, a new first row replaces
- * all rows, so the amortized cost of a command doesn't depend on the number of sessions. Not thread-safe.
+ * Stores a session table in the rows of a durable state machine. The first rows are the whole table. Further rows list the
+ * changes of each batch, about 50 bytes and the result per command. When the changes outgrow the table, it replaces all
+ * rows, so the amortized cost of a command doesn't depend on the number of sessions. Not thread-safe.
  */
 final class SessionJournal {
   private static final byte OPENED = 1;
   private static final byte TOUCHED = 2;
   private static final byte APPLIED = 3;
   private static final byte REMOVED = 4;
+  private static final byte WHOLE = 5;
 
   private static final int CHANGE_BYTES_MIN = 16 << 10;
+
+  /** A row ends after the record that reaches this size, so that a large table is never copied on the heap at once. */
+  private static final int ROW_BYTES_TARGET = 16 << 10;
 
   /** What each row counts in addition to its size. Limits the number of rows. */
   private static final int ROW_BYTES = 256;
 
   private final SessionRows rows;
   private final List<Writable> changes = new ArrayList<>();
+  private int rowCount;
 
   /** The bytes of changes until the table is written again. */
   private long remainingBytes;
@@ -91,38 +98,49 @@ final class SessionJournal {
     if (changes.isEmpty()) {
       return;
     }
-    Bytes row;
     if (remainingBytes > 0) {
-      row = encode(changes);
-      remainingBytes -= ROW_BYTES + row.size();
-    } else {
-      rows.clear();
-      row = encode(List.of(table::writeTo));
-      remainingBytes = Math.max(CHANGE_BYTES_MIN, row.size());
+      remainingBytes -= appendChanges();
+      return;
     }
-    rows.append(row);
+    while (rowCount > 0) {
+      rows.delete(--rowCount);
+    }
     changes.clear();
+    changes.add(table.withoutSessions()::writeTo);
+    table.forEach(session -> add(WHOLE, session.id(), session::writeTo));
+    remainingBytes = Math.max(CHANGE_BYTES_MIN, appendChanges());
   }
 
-  static Bytes encode(List<Writable> parts) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      for (Writable part : parts) {
-        part.writeTo(out);
+  /** Returns the bytes that the new rows count. */
+  private long appendChanges() {
+    long bytes = 0;
+    for (Iterator<Writable> unwritten = changes.iterator(); unwritten.hasNext(); ) {
+      ByteArrayOutputStream row = new ByteArrayOutputStream();
+      while (unwritten.hasNext() && row.size() < ROW_BYTES_TARGET) {
+        encode(unwritten.next(), row);
       }
+      rows.put(rowCount++, Bytes.wrap(row.toByteArray()));
+      bytes += ROW_BYTES + row.size();
+    }
+    changes.clear();
+    return bytes;
+  }
+
+  static void encode(Writable part, OutputStream memory) {
+    try {
+      part.writeTo(new DataOutputStream(memory));
     } catch (IOException e) {
       throw new AssertionError("writing to memory can't fail", e);
     }
-    return Bytes.wrap(bytes.toByteArray());
   }
 
   /** Returns the stored table, which reports its further changes to this journal. */
   SessionTable load() {
     SessionTable table = new SessionTable();
-    List<Bytes> stored = rows.read();
-    for (int i = 0; i < stored.size(); i++) {
-      try (var in = new DataInputStream(stored.get(i).readWith(ByteArrayInputStream::new))) {
-        table = i == 0 ? SessionTable.readFrom(in) : table;
+    rowCount = 0;
+    for (var row = rows.get(0); row.isPresent(); row = rows.get(++rowCount)) {
+      try (var in = new DataInputStream(row.get().readWith(ByteArrayInputStream::new))) {
+        table = rowCount == 0 ? SessionTable.readFrom(in) : table;
         while (in.available() > 0) {
           replay(in, table);
         }
@@ -145,6 +163,7 @@ final class SessionJournal {
           table.keepAlive(new SessionCommand.Header(session, in.readLong(), in.readLong()));
       case APPLIED -> table.applied(session, in.readLong(), CommandOutcome.readFrom(in));
       case REMOVED -> table.remove(session);
+      case WHOLE -> table.add(SessionState.readFrom(in));
       default -> throw new IOException("a newer version of Balsa wrote the change " + kind);
     }
   }

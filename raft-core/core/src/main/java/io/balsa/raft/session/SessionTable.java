@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,9 +156,21 @@ final class SessionTable {
     }
   }
 
+  void add(SessionState session) {
+    sessions.put(session.id(), session);
+  }
+
+  void forEach(Consumer<SessionState> visitor) {
+    sessions.values().forEach(visitor);
+  }
+
+  SessionTable withoutSessions() {
+    return new SessionTable(new LogTime(time.now()), limits);
+  }
+
   SessionTable copy() {
-    SessionTable copy = new SessionTable(new LogTime(time.now()), limits);
-    sessions.forEach((id, session) -> copy.sessions.put(id, session.copy()));
+    SessionTable copy = withoutSessions();
+    forEach(session -> copy.add(session.copy()));
     return copy;
   }
 

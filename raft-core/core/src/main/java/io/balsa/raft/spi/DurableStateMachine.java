@@ -2,7 +2,6 @@ package io.balsa.raft.spi;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -50,12 +49,12 @@ public interface DurableStateMachine<R> extends StateMachine<R> {
   }
 
   /**
-   * A list of rows that a state machine stores for {@code SessionStateMachine}. The rows are part of its flushes and
+   * Numbered rows that a state machine stores for {@code SessionStateMachine}. The rows are part of its flushes and
    * snapshots, but not of its {@link #checksum}, because they differ between replicas. Called by one thread at a time.
    */
   interface SessionRows {
-    /** Returns all rows in order. Called when the state machine is wrapped, and after each restore. */
-    List<Bytes> read();
+    /** Returns a row. Called when the state machine is wrapped, and after each restore. */
+    Optional<Bytes> get(int number);
 
     /**
      * Runs a task that applies entries and changes rows, and then stores all effects in one atomic write.
@@ -64,10 +63,10 @@ public interface DurableStateMachine<R> extends StateMachine<R> {
      */
     void atomically(Runnable task);
 
-    /** Adds a row. Called only within {@link #atomically}. */
-    void append(Bytes row);
+    /** Stores a row. Called only within {@link #atomically}. */
+    void put(int number, Bytes row);
 
-    /** Deletes all rows. Called only within {@link #atomically}. */
-    void clear();
+    /** Deletes a row. Called only within {@link #atomically}. */
+    void delete(int number);
   }
 }

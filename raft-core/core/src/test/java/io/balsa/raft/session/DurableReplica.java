@@ -7,20 +7,27 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine;
 import io.balsa.raft.spi.Snapshot;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Sessions whose rows are in a list. The state survives every restart; the table survives only through the rows. */
-final class DurableReplica implements DurableStateMachine<String>, DurableStateMachine.SessionRows {
+final class DurableReplica
+    implements DurableStateMachine<String>,
+        DurableStateMachine.SessionRows,
+        SessionStateMachine.SessionListener {
   private final Journal journal = new Journal();
-  private final List<Bytes> rows = new ArrayList<>();
+  final Map<Integer, Bytes> rows = new HashMap<>();
   private SessionStateMachine<String> sessions =
       SessionStateMachine.of(this, SessionStateMachine.ResultCodec.UTF8);
   private long index;
   private boolean isFull;
   long writtenBytes;
+  Runnable onEnded = () -> {};
 
   void restart() {
     sessions = SessionStateMachine.of(this, SessionStateMachine.ResultCodec.UTF8);
@@ -43,12 +50,19 @@ final class DurableReplica implements DurableStateMachine<String>, DurableStateM
   }
 
   Bytes table() {
-    return SessionJournal.encode(List.of(sessions.table::writeTo));
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    SessionJournal.encode(sessions.table::writeTo, bytes);
+    return Bytes.wrap(bytes.toByteArray());
   }
 
   @Override
   public String apply(EntryId id, Bytes command) {
     return journal.apply(Entry.command(id, command));
+  }
+
+  @Override
+  public void onSessionEnded(long session) {
+    onEnded.run();
   }
 
   @Override
@@ -77,8 +91,8 @@ final class DurableReplica implements DurableStateMachine<String>, DurableStateM
   }
 
   @Override
-  public List<Bytes> read() {
-    return rows;
+  public Optional<Bytes> get(int number) {
+    return Optional.ofNullable(rows.get(number));
   }
 
   @Override
@@ -90,13 +104,13 @@ final class DurableReplica implements DurableStateMachine<String>, DurableStateM
   }
 
   @Override
-  public void append(Bytes row) {
-    rows.add(row);
+  public void put(int number, Bytes row) {
+    rows.put(number, row);
     writtenBytes += row.size();
   }
 
   @Override
-  public void clear() {
-    rows.clear();
+  public void delete(int number) {
+    rows.remove(number);
   }
 }

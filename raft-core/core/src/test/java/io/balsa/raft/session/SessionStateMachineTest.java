@@ -8,6 +8,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.spi.DurableStateMachine;
@@ -233,9 +234,26 @@ final class SessionStateMachineTest {
     durable.writtenBytes = 0;
     for (int i = 0; i < 2000; i++) {
       durable.run(List.of(Replica.numbered(1, i, 0, i + 1).encode()), false);
+      assertThat(durable.rows).hasSizeLessThan(160);
     }
     assertThat(durable.writtenBytes / 2000).isLessThan(400);
-    assertThat(durable.read()).hasSizeLessThan(100);
+    assertThat(durable.rows.values()).allMatch(row -> row.size() <= 17 << 10);
+    Bytes table = durable.table();
+    durable.restart();
+    assertThat(durable.table()).isEqualTo(table);
+  }
+
+  /** The table no longer contains the session, so a repeated batch wouldn't report its end. */
+  @Test
+  void fullDiskAtTheEndOfASessionStopsTheReplica() {
+    DurableReplica durable = new DurableReplica();
+    durable.onEnded =
+        () -> {
+          throw new StorageException.Retryable("No space left on device");
+        };
+    durable.run(List.of(new SessionCommand.Open(Replica.LIMITS, 7).encode()), false);
+    assertThatThrownBy(() -> durable.run(List.of(SessionStateMachine.closing(1)), false))
+        .isExactlyInstanceOf(StorageException.class);
   }
 
   @Test

@@ -73,16 +73,21 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
     }
   }
 
+  /** Throws a {@link NodeStoppedException} once {@link #close} has begun. */
+  public void checkOpen() {
+    if (database == null) {
+      throw new NodeStoppedException("the store is closed");
+    }
+  }
+
   /** Returns the active database and adds a reference that the caller must release. */
   public D retain() {
     while (true) {
+      checkOpen();
       D seen = database;
-      if (seen == null) {
-        throw new NodeStoppedException("the store is closed");
-      }
       // tryRetain() fails only if restore() or close() has replaced the database after the field
       // was read.
-      if (seen.tryRetain()) {
+      if (seen != null && seen.tryRetain()) {
         return seen;
       }
     }

@@ -88,14 +88,14 @@ public abstract class RocksStateMachine<R>
    * wait for {@code RaftNode.readBarrier}. Thread-safe.
    *
    * @throws IllegalStateException within a command, which must read its {@link Batch}
-   * @throws io.balsa.raft.model.NodeStoppedException after {@link #close}
+   * @throws io.balsa.raft.model.NodeStoppedException after {@link #close}, which also ends running reads
    */
   public final <T> T read(Function<View, T> reader) {
     if (Thread.holdsLock(writer)) {
       throw new IllegalStateException("read doesn't see the latest commands: use the Batch");
     }
     try (Rows rows = new Rows(database.retain())) {
-      rows.freeze();
+      rows.freeze(database::checkOpen);
       return reader.apply(rows);
     }
   }

@@ -23,12 +23,12 @@ import org.rocksdb.WriteBatchWithIndex;
 final class Rows implements Batch, AutoCloseable {
   /*
    *   0 | key        a row of the application
-   *   1 | position   a row of the sessions
+   *   1 | number     a row of the sessions
    *   2              the term and the index of the last applied entry
    *
    * Every file contains the last row. If it came first, files of ascending keys would overlap all older files.
    */
-  static final byte APPLICATION = 0;
+  private static final byte APPLICATION = 0;
   static final byte SESSIONS = 1;
   private static final byte APPLIED = 2;
 
@@ -41,6 +41,8 @@ final class Rows implements Batch, AutoCloseable {
   private org.rocksdb.@Nullable Snapshot snapshot;
   private @Nullable Entry entry;
   private long bytes;
+  private Thread thread = Thread.currentThread();
+  private Runnable checkOpen = () -> {};
 
   /** Set at a command's first write, because a rollback takes time in proportion to the whole batch. */
   private boolean hasSavePoint;
@@ -54,17 +56,24 @@ final class Rows implements Batch, AutoCloseable {
     this.database = database;
   }
 
-  /** Hides later writes of other threads. */
-  void freeze() {
+  void moveToCurrentThread() {
+    thread = Thread.currentThread();
+  }
+
+  /** Hides later writes of other threads. Runs the check before each access, so that a long read can be ended. */
+  void freeze(Runnable check) {
+    checkOpen = check;
     snapshot = database.db().getSnapshot();
     options.setSnapshot(snapshot);
   }
 
-  /** Every access to a row begins here, so that no call reaches a freed native object. */
+  /** Every access to a row begins here, so that no call reaches a native object that is freed or in use. */
   private byte[] key(byte table, Bytes key) {
-    if (!changes.isOwningHandle()) {
-      throw new IllegalStateException("a View or Batch is valid only in the call that receives it");
+    if (!changes.isOwningHandle() || !thread.equals(Thread.currentThread())) {
+      throw new IllegalStateException(
+          "a View or Batch is valid only in the call that receives it, and on its thread");
     }
+    checkOpen.run();
     byte[] row = new byte[1 + key.size()];
     row[0] = table;
     key.copyTo(row, 1);
@@ -87,17 +96,13 @@ final class Rows implements Batch, AutoCloseable {
 
   @Override
   public NavigableMap<Bytes, Bytes> scan(Bytes prefix, Bytes fromKey, int rowsMax) {
-    return scan(APPLICATION, prefix, fromKey, rowsMax);
-  }
-
-  NavigableMap<Bytes, Bytes> scan(byte table, Bytes prefix, Bytes fromKey, int rowsMax) {
     NavigableMap<Bytes, Bytes> found = new TreeMap<>();
-    try (Slice end = new Slice(prefixEnd(key(table, prefix)));
+    try (Slice end = new Slice(prefixEnd(key(APPLICATION, prefix)));
         ReadOptions bounded = new ReadOptions(options).setIterateUpperBound(end);
         RocksIterator rows =
             changes.newIteratorWithBase(
                 database.column(0), database.db().newIterator(bounded), bounded)) {
-      rows.seek(key(table, fromKey.compareTo(prefix) > 0 ? fromKey : prefix));
+      rows.seek(key(APPLICATION, fromKey.compareTo(prefix) > 0 ? fromKey : prefix));
       for (; rows.isValid() && found.size() < rowsMax; rows.next()) {
         found.put(Bytes.wrap(rows.key()).slice(1), Bytes.wrap(rows.value()));
       }
@@ -152,7 +157,7 @@ final class Rows implements Batch, AutoCloseable {
     try {
       return function.apply(this, command.payload());
     } catch (RuntimeException e) {
-      if (hasSavePoint) {
+      if (hasSavePoint && changes.isOwningHandle()) {
         run(changes::rollbackToSavePoint);
       }
       throw e;

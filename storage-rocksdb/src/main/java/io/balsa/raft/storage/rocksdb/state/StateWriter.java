@@ -6,8 +6,8 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.DurableStateMachine.SessionRows;
 import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
 import io.balsa.raft.storage.rocksdb.database.Database;
-import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,6 @@ final class StateWriter implements SessionRows {
 
   private EntryId applied = EntryId.ZERO;
   private boolean isCollecting;
-  private int sessionRows;
 
   StateWriter(ActiveDatabase<Database> database, RocksMemory memory) {
     this.database = database;
@@ -40,6 +39,7 @@ final class StateWriter implements SessionRows {
   @Override
   public synchronized void atomically(Runnable task) {
     pending = pending == null ? new Rows(database.retain()) : pending;
+    pending.moveToCurrentThread();
     isCollecting = true;
     long bytes;
     try {
@@ -68,24 +68,20 @@ final class StateWriter implements SessionRows {
   }
 
   @Override
-  public List<Bytes> read() {
+  public Optional<Bytes> get(int number) {
     try (Rows stored = new Rows(database.retain())) {
-      var all = stored.scan(Rows.SESSIONS, Bytes.EMPTY, Bytes.EMPTY, Integer.MAX_VALUE);
-      sessionRows = all.size();
-      return List.copyOf(all.values());
+      return stored.get(Rows.SESSIONS, Bytes.ofLong(number));
     }
   }
 
   @Override
-  public void append(Bytes row) {
-    rows().set(Rows.SESSIONS, Bytes.ofLong(sessionRows++), row.toByteArray());
+  public void put(int number, Bytes row) {
+    rows().set(Rows.SESSIONS, Bytes.ofLong(number), row.toByteArray());
   }
 
   @Override
-  public void clear() {
-    while (sessionRows > 0) {
-      rows().set(Rows.SESSIONS, Bytes.ofLong(--sessionRows), null);
-    }
+  public void delete(int number) {
+    rows().set(Rows.SESSIONS, Bytes.ofLong(number), null);
   }
 
   private void discard() {

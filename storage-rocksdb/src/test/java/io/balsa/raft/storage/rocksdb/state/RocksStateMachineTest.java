@@ -27,8 +27,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -134,6 +136,10 @@ final class RocksStateMachineTest {
     Map<Bytes, Bytes> expected = new TreeMap<>(changed);
     expected.keySet().removeIf(key -> !key.startsWith(prefix));
     assertThat(all(db, prefix)).isEqualTo(expected);
+    Bytes from = bytes(random);
+    assertThat(db.scan(prefix, from, 2).keySet())
+        .containsExactlyElementsOf(
+            expected.keySet().stream().filter(key -> key.compareTo(from) >= 0).limit(2).toList());
     assertThat(db.get(prefix)).isEqualTo(Optional.ofNullable(changed.get(prefix)));
     if (random.nextInt(3) == 0) {
       throw new StateMachine.CommandRefusedException("no");
@@ -170,6 +176,34 @@ final class RocksStateMachineTest {
     assertThatThrownBy(() -> escaped.get(A)).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> escaped.scan(A, A, 1)).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(machine::run).isInstanceOf(NodeStoppedException.class);
+  }
+
+  @Test
+  void useOnAnotherThreadIsAnException() {
+    try (Scripted machine = new Scripted(dir)) {
+      machine.then(
+          db ->
+              CompletableFuture.runAsync(() -> db.put(A, A), task -> new Thread(task).start())
+                  .join());
+      assertThatThrownBy(machine::run).hasMessageContaining("on its thread");
+    }
+  }
+
+  @Test
+  void closeEndsALongReadSoThatTheDirectoryIsFree() throws InterruptedException {
+    Scripted machine = new Scripted(dir);
+    Thread closer = new Thread(machine::close);
+    Function<View, Boolean> endless =
+        db -> {
+          closer.start();
+          while (closer.isAlive() && db.get(A).isEmpty()) {
+            Thread.onSpinWait();
+          }
+          return true;
+        };
+    assertThatThrownBy(() -> machine.read(endless)).isInstanceOf(NodeStoppedException.class);
+    closer.join();
+    new Scripted(dir).close();
   }
 
   @Test
