@@ -67,12 +67,12 @@ final class GroupSnapshots {
     return store.receive(group, meta);
   }
 
-  synchronized Optional<InputStream> openPartial(long offset) {
-    return store.openPartial(group, offset);
+  synchronized Optional<InputStream> openPartial() {
+    return store.openPartial(group);
   }
 
   boolean hasPartial() {
-    try (InputStream partial = openPartial(0).orElse(null)) {
+    try (InputStream partial = openPartial().orElse(null)) {
       return partial != null;
     } catch (IOException e) {
       throw new StorageException(group + ": can't close the partial snapshot", e);

@@ -35,7 +35,7 @@ final class LocalChunks implements AutoCloseable {
   /** Local bytes that can be read repeatedly. */
   @FunctionalInterface
   interface Source {
-    Optional<InputStream> open(long offset) throws IOException;
+    Optional<InputStream> open() throws IOException;
   }
 
   private record Location(Cursor cursor, long offset, int size) {}
@@ -135,10 +135,10 @@ final class LocalChunks implements AutoCloseable {
     InputStream seek(long target) throws IOException {
       if (stream == null || target < offset) {
         close();
-        stream = source.open(target).orElseGet(InputStream::nullInputStream);
-      } else {
-        stream.skipNBytes(target - offset);
+        stream = source.open().orElseGet(InputStream::nullInputStream);
+        offset = 0;
       }
+      stream.skipNBytes(target - offset);
       offset = target;
       return stream;
     }

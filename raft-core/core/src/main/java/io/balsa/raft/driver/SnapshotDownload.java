@@ -68,19 +68,9 @@ final class SnapshotDownload {
     }
   }
 
-  private Optional<InputStream> openOwnState(long offset) throws IOException {
+  private Optional<InputStream> openOwnState() throws IOException {
     Optional<Captured> captured = ownState.getNow(Optional.empty());
-    Optional<InputStream> content =
-        captured.isPresent() ? captured.get().snapshot().open() : Optional.empty();
-    if (content.isPresent()) {
-      try {
-        content.get().skipNBytes(offset);
-      } catch (IOException | RuntimeException e) {
-        content.get().close();
-        throw e;
-      }
-    }
-    return content;
+    return captured.isPresent() ? captured.get().snapshot().open() : Optional.empty();
   }
 
   private void indexNext(Consumer<Bytes> onIndexed) {

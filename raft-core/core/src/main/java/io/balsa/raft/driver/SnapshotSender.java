@@ -110,25 +110,6 @@ final class SnapshotSender {
     active.values().forEach(SnapshotTransfer::abort);
   }
 
-  private void report(NodeId peer, Throwable failure) {
-    GroupId group = context.group();
-    if (failure instanceof StorageException.Retryable) {
-      log.warn(
-          "{}: can't send a snapshot to {}: out of disk space or file descriptors; retrying",
-          group,
-          peer,
-          failure);
-    } else if (failure instanceof StorageException) {
-      host.failStop().fail(group + ": can't read the stored snapshot", failure);
-    } else if (failure instanceof AbortedException) {
-      log.info("{}: aborted the snapshot transfer to {}: {}", group, peer, failure.getMessage());
-    } else if (failure instanceof Error) {
-      context.failStop().fail(group + ": failed to send a snapshot to " + peer, failure);
-    } else {
-      log.warn("{}: the snapshot transfer to {} failed; retrying", group, peer, failure);
-    }
-  }
-
   @FunctionalInterface
   private interface Step<T> {
     void run(T input) throws IOException;
@@ -159,7 +140,7 @@ final class SnapshotSender {
       } catch (IOException | RuntimeException | Error e) {
         Throwable cause =
             e instanceof CompletionException && e.getCause() != null ? e.getCause() : e;
-        report(send.to(), cause);
+        report(cause);
         boolean peerHasPart = isResumed || transfer.status().writtenBytes() > 0;
         end(new Input.SnapshotFailed(send.to()), peerHasPart && cause instanceof AbortedException);
       }
@@ -242,11 +223,31 @@ final class SnapshotSender {
       end(new Input.SnapshotSent(send.to(), meta), false);
     }
 
+    private void report(Throwable failure) {
+      NodeId peer = send.to();
+      GroupId group = context.group();
+      if (failure instanceof StorageException.Retryable) {
+        log.warn(
+            "{}: can't send a snapshot to {}: out of disk space or file descriptors; retrying",
+            group,
+            peer,
+            failure);
+      } else if (failure instanceof StorageException && capture == null) {
+        host.failStop().fail(group + ": can't read the stored snapshot", failure);
+      } else if (failure instanceof AbortedException) {
+        log.info("{}: aborted the snapshot transfer to {}: {}", group, peer, failure.getMessage());
+      } else if (failure instanceof StorageException || failure instanceof Error) {
+        context.failStop().fail(group + ": failed to send a snapshot to " + peer, failure);
+      } else {
+        log.warn("{}: the snapshot transfer to {} failed; retrying", group, peer, failure);
+      }
+    }
+
     private void close(AutoCloseable resource) {
       try {
         resource.close();
       } catch (Exception | Error e) {
-        report(send.to(), e);
+        report(e);
       }
     }
 

@@ -166,7 +166,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Optional<InputStream> openPartial(GroupId group, long offset) {
+  public Optional<InputStream> openPartial(GroupId group) {
     Path file = partialFile(group);
     try {
       if (!openWriters.containsKey(group) && disk.exists(incomingFile(group))) {
@@ -177,8 +177,7 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       DataInputStream in = stream(disk.open(file, Disk.Access.READ));
       try {
-        return Optional.of(
-            SnapshotInput.ofPartial(file, in, SnapshotLayout.readHeader(in), offset));
+        return Optional.of(SnapshotInput.ofPartial(file, in, SnapshotLayout.readHeader(in)));
       } catch (IOException damaged) {
         in.close();
         return Optional.of(InputStream.nullInputStream());

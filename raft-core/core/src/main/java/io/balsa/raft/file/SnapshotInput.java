@@ -41,15 +41,24 @@ final class SnapshotInput extends InputStream {
     this.fileOffset = header.sizeBytes();
   }
 
-  /** Opens a file that was never finished, at an offset of its content. The content ends at the first damage. */
-  static SnapshotInput ofPartial(Path file, DataInputStream in, Header header, long offset)
-      throws IOException {
+  /** Opens a file that was never finished. The content ends at the first damage. */
+  static SnapshotInput ofPartial(Path file, DataInputStream in, Header header) {
     SnapshotInput input = new SnapshotInput(file, in, header);
     input.isPartial = true;
-    input.chunks = offset / input.chunk.length; // All chunks but the last are full.
-    in.skipNBytes(input.chunks * (input.chunk.length + SnapshotLayout.CHUNK_OVERHEAD_BYTES));
-    input.skipNBytes(offset % input.chunk.length);
     return input;
+  }
+
+  /** Doesn't read the chunks of a partial snapshot that it skips entirely. All chunks but the last are full. */
+  @Override
+  public long skip(long count) throws IOException {
+    long whole = (count - available()) / chunk.length;
+    if (!isPartial || whole <= 0) {
+      return super.skip(count);
+    }
+    long skipped = super.skip(available());
+    in.skipNBytes(whole * (chunk.length + SnapshotLayout.CHUNK_OVERHEAD_BYTES));
+    chunks += whole;
+    return skipped + whole * chunk.length;
   }
 
   @Override

@@ -16,13 +16,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Snapshot#ofFiles} and {@link Snapshot#restoreFiles}. */
@@ -48,6 +49,9 @@ final class FileSet implements Snapshot {
   private final Path directory;
   private final Consumer<Path> verifier;
   private final List<Part> parts = new ArrayList<>();
+
+  /** The checksums of the files that a stream has read completely. Later streams can skip within these files. */
+  private final Map<Part, Integer> checksums = new ConcurrentHashMap<>();
 
   private record Part(String name, long size) {
     byte[] header() {
@@ -115,6 +119,7 @@ final class FileSet implements Snapshot {
             ByteBuffer.allocate(HEADER_BYTES).putLong(MAGIC).putInt(parts.size()).array());
     private @Nullable InputStream file;
     private boolean isAtEnd;
+    private boolean hasSkipped;
 
     @Override
     public int read() throws IOException {
@@ -127,18 +132,21 @@ final class FileSet implements Snapshot {
       if (fields.available() == 0 && file != null) {
         int count = file.read(into, offset, Math.min(length, READ_BYTES_MAX));
         if (count >= 0) {
+          crc.update(into, offset, count);
           return count;
         }
         close();
-        fields =
-            new ByteArrayInputStream(ByteBuffer.allocate(4).putInt((int) crc.getValue()).array());
+        int checksum = checksums.computeIfAbsent(unread.remove(), part -> (int) crc.getValue());
+        fields = new ByteArrayInputStream(ByteBuffer.allocate(4).putInt(checksum).array());
       } else if (fields.available() == 0 && !unread.isEmpty()) {
-        Part part = unread.remove();
-        verifier.accept(directory.resolve(part.name()));
+        Part part = unread.element();
+        if (!hasSkipped || !checksums.containsKey(part)) {
+          verifier.accept(directory.resolve(part.name()));
+        }
         crc.reset();
         crc.update(part.header());
         fields = new ByteArrayInputStream(part.header());
-        file = new CheckedInputStream(Files.newInputStream(directory.resolve(part.name())), crc);
+        file = Files.newInputStream(directory.resolve(part.name()));
       } else if (fields.available() == 0 && !isAtEnd) {
         isAtEnd = true;
         fields = new ByteArrayInputStream(ByteBuffer.allocate(Long.BYTES).putLong(MAGIC).array());
@@ -146,12 +154,16 @@ final class FileSet implements Snapshot {
       return fields.read(into, offset, length);
     }
 
-    /** Skips a whole file without opening it. */
+    /** Reads as little as possible: a receiver jumps back and forth for each repeated chunk, and verifies what it reuses. */
     @Override
     public long skip(long count) throws IOException {
-      boolean isBeforeFile = fields.available() == 0 && file == null && !unread.isEmpty();
-      if (isBeforeFile && unread.element().encodedBytes() <= count) {
-        return unread.remove().encodedBytes();
+      hasSkipped = true;
+      if (count > 0 && fields.available() == 0 && !unread.isEmpty()) {
+        if (file == null && unread.element().encodedBytes() <= count) {
+          return unread.remove().encodedBytes();
+        } else if (file != null && checksums.containsKey(unread.element())) {
+          return file.skip(count); // 0 at its end, after which skipNBytes reads a byte
+        }
       }
       return count <= 0 ? 0 : Math.max(0, read(new byte[(int) Math.min(count, READ_BYTES_MAX)]));
     }

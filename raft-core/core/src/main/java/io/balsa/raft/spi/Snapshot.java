@@ -47,7 +47,8 @@ public interface Snapshot extends AutoCloseable {
    * Opens a stream with the bytes that {@link #writeTo} writes, if this snapshot can. Worthwhile for a large
    * {@link DurableStateMachine}: the node reads the stream as fast as a follower receives it, on changing threads, whereas
    * {@code writeTo} occupies a thread for the whole transfer. A follower also reads its own state this way, to find the
-   * parts that the leader needn't send. The caller may open several streams, and closes them before the snapshot.
+   * parts that the leader needn't send, so {@code skip} should be fast. The caller may open several streams, and closes them
+   * before the snapshot.
    */
   default Optional<InputStream> open() throws IOException {
     return Optional.empty();

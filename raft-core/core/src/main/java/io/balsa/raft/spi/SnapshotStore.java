@@ -39,10 +39,10 @@ public interface SnapshotStore extends AutoCloseable {
   }
 
   /**
-   * Opens the partial snapshot, if any, at an offset in bytes. It must not change while a writer of the group is open.
+   * Opens the partial snapshot, if any. It must not change while a writer of the group is open, and should skip without reading.
    * It may be truncated or corrupt, because the node verifies all bytes that it reuses.
    */
-  default Optional<InputStream> openPartial(GroupId group, long offset) {
+  default Optional<InputStream> openPartial(GroupId group) {
     return Optional.empty();
   }
 

@@ -3,6 +3,7 @@ package io.balsa.raft.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +44,26 @@ final class FileSnapshotStoreTest extends SnapshotStoreContract {
   }
 
   /** Trap D7. */
+  /** A transfer jumps back and forth for each repeated chunk, so reading the skipped bytes would take quadratic time. */
+  @Test
+  void partialSnapshotSkipsWithoutReading(@TempDir Path partials) throws IOException {
+    byte[] content = new byte[400_000];
+    new Random(1).nextBytes(content);
+    try (FileSnapshotStore receiver = FileSnapshotStore.at(partials)) {
+      try (var writer = receiver.receive(GroupId.DEFAULT, SnapshotMeta.NONE)) {
+        writer.write(Bytes.wrap(content));
+      }
+      byte[] damaged = Files.readAllBytes(partials.resolve("0.incoming"));
+      damaged[150_000]++;
+      Files.write(partials.resolve("0.incoming"), damaged);
+      try (InputStream in = receiver.openPartial(GroupId.DEFAULT).orElseThrow()) {
+        in.skipNBytes(10);
+        in.skipNBytes(300_000);
+        assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(content, 300_010, 400_000));
+      }
+    }
+  }
+
   @Test
   void openRemovesTemporaryFilesOfCrash() throws Exception {
     store.create(GROUP, META);

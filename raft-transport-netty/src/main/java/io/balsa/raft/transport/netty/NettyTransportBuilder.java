@@ -97,7 +97,10 @@ public final class NettyTransportBuilder {
     return this;
   }
 
-  /** Limits the size of a frame. Larger messages are dropped. Must be the same on all hosts. Default 64 MiB. */
+  /**
+   * Limits the size of a frame. Larger messages are dropped; the transfer of a large snapshot needs a little more than 1 MiB.
+   * Must be the same on all hosts. Default 64 MiB.
+   */
   public NettyTransportBuilder frameBytesMax(int bytes) {
     frameBytesMax = bytes;
     return this;

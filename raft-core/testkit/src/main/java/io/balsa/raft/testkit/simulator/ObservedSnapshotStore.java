@@ -6,6 +6,8 @@ import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import io.balsa.raft.testkit.world.World;
+import java.io.FilterInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.Optional;
 
@@ -39,11 +41,18 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Optional<InputStream> openPartial(GroupId group, long offset) {
-    if (offset > 0) {
-      life.simulation().reached(Coverage.SNAPSHOT_RESUMED);
-    }
-    return store.openPartial(group, offset);
+  public Optional<InputStream> openPartial(GroupId group) {
+    return store.openPartial(group).map(this::observeReuse);
+  }
+
+  private InputStream observeReuse(InputStream partial) {
+    return new FilterInputStream(partial) {
+      @Override
+      public long skip(long count) throws IOException {
+        life.simulation().reached(Coverage.SNAPSHOT_RESUMED);
+        return super.skip(count);
+      }
+    };
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.MembershipChange;
@@ -25,12 +26,15 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,6 +66,7 @@ final class ResumedTransferTest {
   private final class Machine implements DurableStateMachine<Integer> {
     final Map<String, Bytes> files = new TreeMap<>();
     EntryId last = EntryId.ZERO;
+    Consumer<Path> verifier = file -> {};
 
     @Override
     public Integer apply(EntryId id, Bytes command) {
@@ -86,7 +91,7 @@ final class ResumedTransferTest {
         for (var file : files.entrySet()) {
           Files.write(capture.resolve(file.getKey()), file.getValue().toByteArray());
         }
-        return Snapshot.ofFiles(capture);
+        return Snapshot.ofFiles(capture, verifier);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -171,6 +176,42 @@ final class ResumedTransferTest {
     compactLog();
     network.heal();
     assertThat(secondsUntilRestored(original.files)).isBetween(20L, 30L);
+  }
+
+  @Test
+  void repeatedContentDoesNotRepeatTheReadingOfAFile() throws IOException {
+    secondsUntilRestored(original.files);
+    disconnect();
+    byte[] sparse = new byte[20 * PERCENT];
+    random.nextBytes(sparse);
+    for (int at = 0; at < sparse.length; at += 4 * PERCENT) {
+      Arrays.fill(sparse, at, at + 2 * PERCENT, (byte) 0);
+    }
+    original.files.put("3", Bytes.wrap(sparse));
+    copy.files.put("3", Bytes.wrap(sparse));
+    original.files.remove("5");
+    List<Path> verified = new ArrayList<>();
+    copy.verifier = verified::add;
+    compactLog();
+    network.heal();
+    assertThat(secondsUntilRestored(original.files)).isLessThan(10);
+    assertThat(verified).hasSize(5);
+  }
+
+  @Test
+  void damagedStateOfTheSenderStopsOnlyItsGroup() throws IOException {
+    RaftNode<Integer> other = senderHost.openGroup(GroupId.of(1), new Machine(), List.of(A));
+    secondsUntilRestored(original.files);
+    disconnect();
+    original.verifier =
+        file -> {
+          throw new DataCorruptionException(file + " is damaged");
+        };
+    compactLog();
+    network.heal();
+    runtime.advance(Duration.ofSeconds(10));
+    assertThat(sender.stopped()).isCompletedExceptionally();
+    assertThat(other.stopped()).isNotDone();
   }
 
   @Test
