@@ -54,7 +54,8 @@ final class Acceptor {
     this.settings = settings;
     this.peers = peers;
     this.addPeer = addPeer;
-    this.clients = new ClientAdmission(settings.config());
+    this.clients =
+        new ClientAdmission(settings.config().clientsMax(), settings.config().clientBytesMax());
     this.refused = new RefusedConnections(settings.config().self());
   }
 
@@ -83,7 +84,7 @@ final class Acceptor {
       return true;
     }
     if (Endpoint.find(claimedEndpoint).isEmpty()
-        || clients.isServed() // a client could introduce itself under the name in its certificate
+        || clients.handler().isPresent() // a client could use the name in its certificate
         || peers.size() >= INTRODUCED_PEERS_MAX
         || !settings.unknownPeers().admits(node)) {
       return false;

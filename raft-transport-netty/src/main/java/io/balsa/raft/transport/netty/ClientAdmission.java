@@ -2,7 +2,6 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.netty.channel.Channel;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
@@ -13,31 +12,29 @@ final class ClientAdmission {
   /** The memory that a connection gets even if other clients have exhausted the limit. */
   private static final int GUARANTEED_BYTES = 16 << 10;
 
-  private final NettyTransportConfig config;
+  private final int clientsMax;
+  private final long bytesMax;
   private final Semaphore connections;
   private final AtomicLong usedBytes = new AtomicLong();
   private volatile @Nullable ClientHandler handler;
 
-  ClientAdmission(NettyTransportConfig config) {
-    this.config = config;
-    this.connections = new Semaphore(config.clientsMax());
+  ClientAdmission(int clientsMax, long bytesMax) {
+    this.clientsMax = clientsMax;
+    this.bytesMax = bytesMax;
+    this.connections = new Semaphore(clientsMax);
   }
 
   void serve(ClientHandler next) {
     handler = next;
   }
 
-  boolean isServed() {
-    return handler != null;
-  }
-
-  ClientHandler handler() {
-    return Objects.requireNonNull(handler);
+  Optional<ClientHandler> handler() {
+    return Optional.ofNullable(handler);
   }
 
   /** Counts the connection until it is closed, or returns why it is refused. */
   Optional<String> admit(Channel channel) {
-    if (!isServed()) {
+    if (handler == null) {
       return Optional.of("this host doesn't serve clients");
     }
     if (!connections.tryAcquire()) {
@@ -52,8 +49,8 @@ final class ClientAdmission {
     long own = account.addAndGet(bytes);
     long used = usedBytes.addAndGet(bytes);
     // Requests outlive their connection, so the guarantee needs a limit of its own.
-    long extra = own <= GUARANTEED_BYTES ? (long) GUARANTEED_BYTES * config.clientsMax() : 0;
-    if (used - extra > config.clientBytesMax()) {
+    long extra = own <= GUARANTEED_BYTES ? (long) GUARANTEED_BYTES * clientsMax : 0;
+    if (used - extra > bytesMax) {
       release(account, bytes);
       return false;
     }

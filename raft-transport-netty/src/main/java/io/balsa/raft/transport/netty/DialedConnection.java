@@ -1,6 +1,5 @@
 package io.balsa.raft.transport.netty;
 
-import com.google.protobuf.MessageLite;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.transport.netty.tls.TlsFailures;
@@ -12,6 +11,7 @@ import io.balsa.raft.transport.netty.wire.PayloadBytes;
 import io.balsa.raft.transport.netty.wire.WireFormatException;
 import io.balsa.raft.transport.netty.wire.proto.WireRequest;
 import io.balsa.raft.transport.netty.wire.proto.WireResponse;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -80,23 +80,27 @@ final class DialedConnection extends ChannelInboundHandlerAdapter {
     if (admitted == null) {
       unsent.put(response, request);
     } else if (!response.isDone()) {
+      ByteBuf frame;
+      try { // The host counts the requests, so one that isn't sent must not get an id.
+        var wire = WireRequest.newBuilder().setId(lastId + 1).setBody(PayloadBytes.toWire(request));
+        frame = FrameLayout.frame(admitted.alloc(), FrameType.REQUEST, wire.build());
+      } catch (OutOfMemoryError e) {
+        response.completeExceptionally(new ConnectException("the client has no memory: " + e));
+        return;
+      }
       inFlight.put(++lastId, response);
-      write(
-          admitted,
-          FrameType.REQUEST,
-          WireRequest.newBuilder().setId(lastId).setBody(PayloadBytes.toWire(request)).build());
+      write(admitted, frame);
     }
   }
 
-  private static void write(Channel channel, FrameType type, MessageLite body) {
-    channel
-        .writeAndFlush(FrameLayout.frame(channel.alloc(), type, body))
-        .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
+  private static void write(Channel channel, ByteBuf frame) {
+    channel.writeAndFlush(frame).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    write(context.channel(), FrameType.CLIENT_HELLO, Handshake.helloTo(clusterId).build());
+    var hello = Handshake.helloTo(clusterId).build();
+    write(context.channel(), FrameLayout.frame(context.alloc(), FrameType.CLIENT_HELLO, hello));
   }
 
   void onHandshakeTimeout() {

@@ -73,9 +73,13 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
     arrivingBytes = 0;
     try {
       WireRequest request = ((Frame) frame).parse(FrameType.REQUEST, WireRequest.parser());
+      if (request.getId() != id) {
+        throw new WireFormatException("a client has skipped its request " + id);
+      }
       var unused =
           clients
               .handler()
+              .orElseThrow()
               .handle(certificate, PayloadBytes.fromWire(request.getBody()))
               .whenComplete((body, failure) -> respond(id, reserved, body, failure));
     } catch (RuntimeException e) {
@@ -101,14 +105,18 @@ final class InboundClient extends ChannelInboundHandlerAdapter {
   }
 
   private void send(WireResponse.Builder response, long reserved) {
-    channel
-        .eventLoop()
-        .execute(
-            () ->
-                channel
-                    .writeAndFlush(
-                        FrameLayout.frame(channel.alloc(), FrameType.RESPONSE, response.build()))
-                    .addListener(written -> clients.release(account, reserved)));
+    channel.eventLoop().execute(() -> write(response.build(), reserved));
+  }
+
+  private void write(WireResponse response, long reserved) {
+    try {
+      channel
+          .writeAndFlush(FrameLayout.frame(channel.alloc(), FrameType.RESPONSE, response))
+          .addListener(written -> clients.release(account, reserved));
+    } catch (OutOfMemoryError e) {
+      clients.release(account, reserved);
+      channel.pipeline().fireExceptionCaught(e);
+    }
   }
 
   @Override
