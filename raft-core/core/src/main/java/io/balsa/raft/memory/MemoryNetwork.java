@@ -54,7 +54,7 @@ public final class MemoryNetwork {
           started.values().stream()
               .filter(host -> host.self().value().equals(endpoint))
               .findAny()
-              .flatMap(MemoryTransport::clients);
+              .flatMap(MemoryTransport::clientHandler);
       if (handler.isEmpty()) {
         return CompletableFuture.failedFuture(new ConnectException("no such host serves clients"));
       }

@@ -74,7 +74,8 @@ final class MemoryTransport implements Transport {
     clients = handler;
   }
 
-  Optional<ClientHandler> clients() {
+  @Override
+  public Optional<ClientHandler> clientHandler() {
     return Optional.ofNullable(clients);
   }
 

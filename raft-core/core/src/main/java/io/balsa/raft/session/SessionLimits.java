@@ -24,9 +24,9 @@ public record SessionLimits(Duration ttl, int sessionsMax, int commandsMax, int 
   /** The minimum TTL, which leaves enough time for several keep-alives. */
   private static final Duration TTL_MIN = Duration.ofMillis(100);
 
-  /** A TTL of one minute, and at most 4096 sessions with 64 commands in flight and 64 KiB of results each. */
+  /** A TTL of one minute, and at most 4096 sessions with 256 commands in flight and 256 KiB of results each. */
   public static final SessionLimits DEFAULT =
-      new SessionLimits(Duration.ofMinutes(1), 4096, 64, 64 * 1024);
+      new SessionLimits(Duration.ofMinutes(1), 4096, 256, 256 * 1024);
 
   public SessionLimits {
     require(

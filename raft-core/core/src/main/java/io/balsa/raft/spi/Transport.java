@@ -68,6 +68,11 @@ public interface Transport extends AutoCloseable {
     throw new InvalidConfigException(getClass().getName() + " can't serve clients");
   }
 
+  /** Returns the handler that {@link #serveClients} has set. */
+  default Optional<ClientHandler> clientHandler() {
+    return Optional.empty();
+  }
+
   /** Returns the endpoints of all known peers, at which clients look for groups. */
   default List<String> peerEndpoints() {
     return List.of();

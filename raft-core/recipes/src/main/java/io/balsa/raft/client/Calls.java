@@ -1,6 +1,5 @@
 package io.balsa.raft.client;
 
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -13,7 +12,7 @@ import java.util.function.Consumer;
 /** The pending commands and queries of a client, with their deadlines, retries and memory. Thread-safe. */
 final class Calls {
   private static final long BYTES_MAX = 64L << 20;
-  private static final int OVERHEAD_BYTES = 512;
+  static final long OVERHEAD_BYTES = 512;
 
   private final RaftRuntime.Lane lane;
   private final Set<Call<?>> pending = new LinkedHashSet<>();
@@ -34,12 +33,12 @@ final class Calls {
     return Duration.ofMillis(4L << Math.min(attempts, 6));
   }
 
+  /** @param size the call's memory; 0 for a call that other calls need, which is never refused */
   <T> CompletableFuture<T> start(
-      Bytes body, Duration timeout, Failure failure, Consumer<Call<T>> attempt) {
+      long size, Duration timeout, Failure failure, Consumer<Call<T>> attempt) {
     Call<T> call = new Call<>(failure, attempt);
-    long size = body.size() + (long) OVERHEAD_BYTES;
     synchronized (this) {
-      if (isClosed || (bytes > 0 && bytes + size > BYTES_MAX)) {
+      if (isClosed || (size > 0 && bytes > 0 && bytes + size > BYTES_MAX)) {
         call.abort(
             isClosed ? SessionException.Reason.CLOSED : SessionException.Reason.TOO_MANY_PENDING);
         return call.result;

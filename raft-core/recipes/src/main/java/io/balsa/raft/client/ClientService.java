@@ -30,10 +30,6 @@ import org.jspecify.annotations.Nullable;
  * may send any command and query. Thread-safe; no method blocks.
  */
 public final class ClientService implements ClientHandler {
-  /** The default limits of the clients' sessions: 256 commands in flight, with 256 KiB of results. */
-  public static final SessionLimits LIMITS =
-      SessionLimits.DEFAULT.withCommandsMax(256).withResultBytesMax(256 << 10);
-
   private final Transport transport;
   private final Map<GroupId, Served<?>> groups = new ConcurrentHashMap<>();
   private volatile ClientHandler administration =
@@ -45,16 +41,19 @@ public final class ClientService implements ClientHandler {
     this.transport = transport;
   }
 
-  /** Makes a new service the {@linkplain Transport#serveClients handler of the transport}. It has no groups yet. */
-  public static ClientService on(Transport transport) {
-    ClientService service = new ClientService(transport);
+  /** Returns the service of the transport. The first call creates it, without groups, and lets clients connect. */
+  public static synchronized ClientService on(Transport transport) {
+    ClientHandler handler = transport.clientHandler().orElseGet(() -> new ClientService(transport));
+    if (!(handler instanceof ClientService service)) {
+      throw new IllegalStateException("another handler serves the clients; use the service in it");
+    }
     transport.serveClients(service);
     return service;
   }
 
-  /** Serves a node until it stops, with the default {@link #LIMITS}. Its state machine answers the queries. */
+  /** Serves a node until it stops, with {@link SessionLimits#DEFAULT}. Its state machine answers the queries. */
   public <R> void add(RaftNode<SessionResult<R>> node, ResultCodec<R> codec) {
-    add(node, codec, LIMITS, node::query);
+    add(node, codec, SessionLimits.DEFAULT, node::query);
   }
 
   /**
@@ -86,9 +85,7 @@ public final class ClientService implements ClientHandler {
     return CompletableFuture.completedFuture(request)
         .thenCompose(decoded -> execute(client, decoded, group))
         .exceptionally(failure -> outcomeOf(request, Hosts.unwrap(failure)))
-        .thenApply(
-            outcome ->
-                group == null ? new Response(Response.ABSENT, 0, outcome) : group.respond(outcome))
+        .thenApply(outcome -> new Response(group == null ? Response.ABSENT : group.rank(), outcome))
         .thenApply(Response::encode);
   }
 
@@ -156,12 +153,8 @@ public final class ClientService implements ClientHandler {
               });
     }
 
-    Response respond(Outcome<Bytes> outcome) {
+    byte rank() {
       NodeStatus status = node.status();
-      return new Response(rank(status), status.membershipId().index(), outcome);
-    }
-
-    private byte rank(NodeStatus status) {
       if (node.stopped().isDone()
           || status.participation() == Participation.REMOVED
           || !status.membership().contains(status.self())) {

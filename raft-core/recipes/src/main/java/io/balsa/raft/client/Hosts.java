@@ -9,20 +9,26 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** The hosts that a client knows: its seeds, and the peers that any host has named recently. Thread-safe. */
 final class Hosts {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(3);
-  private static final long FORGET_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final Duration SILENT_TIMEOUT = Duration.ofMillis(250);
+
+  /** Short, because another cluster may get the address of a former host. */
+  private static final long FORGET_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Dialer dialer;
   private final RaftRuntime runtime;
   private final List<String> seeds;
   private final Map<String, Long> namedAt = new HashMap<>();
+  private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
   Hosts(Dialer dialer, RaftRuntime runtime, List<String> seeds) {
     this.dialer = dialer;
@@ -48,7 +54,20 @@ final class Hosts {
 
   /** Asks a host for its part in the group, and learns its peers. */
   CompletableFuture<Response> locate(String host, GroupId group) {
-    return send(host, new Request(Request.LOCATE, group, 0, Bytes.EMPTY), LOCATE_TIMEOUT)
+    return locate(host, group, LOCATE_TIMEOUT);
+  }
+
+  private CompletableFuture<Response> locate(String host, GroupId group, Duration timeout) {
+    long start = runtime.nanoTime();
+    return send(host, new Request(Request.LOCATE, group, 0, Bytes.EMPTY), timeout)
+        .whenComplete(
+            (response, failure) -> {
+              if (failure == null) {
+                silent.remove(host);
+              } else if (runtime.nanoTime() - start > LOCATE_TIMEOUT.toNanos() / 2) {
+                silent.add(host);
+              }
+            })
         .thenApply(response -> learn(host, response));
   }
 
@@ -59,6 +78,7 @@ final class Hosts {
       namedAt.put(host, now);
       peers.result().toUtf8().lines().forEach(peer -> namedAt.put(peer, now));
       namedAt.values().removeIf(time -> now - time > FORGET_NANOS);
+      silent.removeIf(old -> !namedAt.containsKey(old) && !seeds.contains(old));
     }
     return response;
   }
@@ -70,7 +90,10 @@ final class Hosts {
       asked.values().removeIf(CompletableFuture::isCompletedExceptionally);
       return CompletableFuture.completedFuture(new TreeSet<>(asked.keySet()));
     }
-    hosts.forEach(host -> asked.computeIfAbsent(host, next -> locate(next, GroupId.HOST)));
+    for (String host : hosts) {
+      Duration timeout = silent.contains(host) ? SILENT_TIMEOUT : LOCATE_TIMEOUT;
+      asked.computeIfAbsent(host, next -> locate(next, GroupId.HOST, timeout));
+    }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
         .exceptionally(unreachable -> null)
         .thenCompose(done -> discover(asked));

@@ -91,7 +91,10 @@ public final class RaftClient implements AutoCloseable {
   }
 
   private void discover() {
-    var unused = hosts().thenRun(() -> lane.schedule(DISCOVERY_PAUSE, this::discover));
+    for (String host : hosts.known()) {
+      var unused = hosts.locate(host, GroupId.HOST);
+    }
+    lane.schedule(DISCOVERY_PAUSE, this::discover);
   }
 
   /**

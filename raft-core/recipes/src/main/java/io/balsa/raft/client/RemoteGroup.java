@@ -13,6 +13,7 @@ import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,10 +23,13 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result of a command
  */
 public final class RemoteGroup<R> {
+  private static final long IDLE_NANOS = Duration.ofSeconds(30).toNanos();
+
   private final RaftClient client;
   private final Route route;
   private final ResultCodec<R> codec;
-  private volatile SessionLimits limits = ClientService.LIMITS;
+  private final AtomicLong started = new AtomicLong();
+  private final AtomicLong finished = new AtomicLong();
 
   /** The session of {@link #propose}, or null if the next command must open one. Guarded by this object. */
   private @Nullable CompletableFuture<RaftSession<R>> session;
@@ -47,8 +51,13 @@ public final class RemoteGroup<R> {
    * Concurrent commands take effect in any order.
    */
   public CompletableFuture<R> propose(Bytes command, Duration timeout) {
-    return client.calls.start(
-        command, timeout, this::commandFailure, call -> attemptCommand(command, call));
+    long size = command.size() + Calls.OVERHEAD_BYTES;
+    started.incrementAndGet();
+    CompletableFuture<R> result =
+        client.calls.start(
+            size, timeout, this::commandFailure, call -> attemptCommand(command, call));
+    var unused = result.whenComplete((value, failure) -> finished.incrementAndGet());
+    return result;
   }
 
   private Throwable commandFailure(SessionException.Reason reason, boolean mayBeApplied) {
@@ -93,7 +102,18 @@ public final class RemoteGroup<R> {
     session = opening;
     var unused =
         opening.thenCompose(RaftSession::ended).whenComplete((done, end) -> forgetSession());
+    var unusedToo = opening.thenAccept(open -> endIfIdle(opening, -1));
     return opening;
+  }
+
+  /** Lets an unused session expire, because its keep-alives would wake the group forever. */
+  private synchronized void endIfIdle(CompletableFuture<RaftSession<R>> open, long finishedBefore) {
+    if (started.get() == finishedBefore) {
+      var unused = open.thenAccept(RaftSession::abandon);
+    } else if (open.equals(session)) {
+      long finishedNow = finished.get();
+      client.timer.after(IDLE_NANOS, () -> endIfIdle(open, finishedNow));
+    }
   }
 
   private synchronized void forgetSession() {
@@ -110,7 +130,7 @@ public final class RemoteGroup<R> {
 
   private CompletableFuture<RaftSession<R>> openSession(Duration timeout) {
     return client.calls.start(
-        Bytes.EMPTY,
+        0,
         timeout,
         this::commandFailure,
         call -> {
@@ -126,7 +146,7 @@ public final class RemoteGroup<R> {
       call.retry();
       return;
     }
-    limits = SessionCodec.decodeLimits(answer.result());
+    SessionLimits limits = SessionCodec.decodeLimits(answer.result());
     var unused =
         cancelWith(call.result, RaftSession.open(this::proposeOnce, limits, client.timer))
             .whenComplete(
@@ -140,11 +160,6 @@ public final class RemoteGroup<R> {
                     opened.abandon();
                   }
                 });
-  }
-
-  /** Returns the limits that the hosts have set for the latest session. */
-  public SessionLimits sessionLimits() {
-    return limits;
   }
 
   /** Like {@link io.balsa.raft.RaftNode#propose}: one attempt, for a command that {@code SessionStateMachine} has encoded. */
@@ -177,7 +192,7 @@ public final class RemoteGroup<R> {
           case LOCAL -> Request.LOCAL;
         };
     return client.calls.start(
-        query,
+        query.size() + Calls.OVERHEAD_BYTES,
         timeout,
         (reason, sent) -> queryFailure(reason),
         call -> {

@@ -9,12 +9,11 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A host's response. Each one tells the client whether to look for a better host, or for new members.
+ * A host's response. Each one tells the client whether to look for a better host.
  *
  * @param rank how well the host can serve the group, from {@link #ABSENT} to {@link #LEADER}
- * @param membershipIndex the index of the group's membership on the host
  */
-record Response(byte rank, long membershipIndex, Outcome<Bytes> outcome) {
+record Response(byte rank, Outcome<Bytes> outcome) {
   static final byte ABSENT = 0;
   static final byte LEADERLESS = 1;
   static final byte FOLLOWER = 2;
@@ -43,8 +42,8 @@ record Response(byte rank, long membershipIndex, Outcome<Bytes> outcome) {
   }
 
   private Bytes encode(char kind, EntryId id, Bytes body) {
-    ByteBuffer out = ByteBuffer.allocate(2 + 3 * Long.BYTES + body.size());
-    out.put(rank).putLong(membershipIndex).put((byte) kind);
+    ByteBuffer out = ByteBuffer.allocate(2 + 2 * Long.BYTES + body.size());
+    out.put(rank).put((byte) kind);
     body.writeTo(out.putLong(id.term()).putLong(id.index()));
     return Bytes.wrap(out.array());
   }
@@ -52,7 +51,6 @@ record Response(byte rank, long membershipIndex, Outcome<Bytes> outcome) {
   static Response decode(Bytes bytes) {
     ByteBuffer in = bytes.asByteBuffer();
     byte rank = in.get();
-    long membershipIndex = in.getLong();
     byte kind = in.get();
     EntryId id = new EntryId(in.getLong(), in.getLong());
     Bytes body = bytes.slice(bytes.size() - in.remaining());
@@ -63,6 +61,6 @@ record Response(byte rank, long membershipIndex, Outcome<Bytes> outcome) {
           case 'J' -> rejected(RejectReason.valueOf(body.toUtf8()));
           default -> new Outcome.Unknown<>();
         };
-    return new Response(rank, membershipIndex, outcome);
+    return new Response(rank, outcome);
   }
 }

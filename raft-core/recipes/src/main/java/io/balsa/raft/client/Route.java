@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the requests for a group to its best known replica. While this isn't the leader, asks all hosts in parallel, so a
- * silent host delays nothing. Meanwhile, a follower forwards the requests. Thread-safe.
+ * silent host doesn't delay the search. Meanwhile, a follower forwards the requests. Thread-safe.
  */
 final class Route {
   /** Longer than a node's default timeouts, whose outcomes are more precise. */
@@ -35,7 +35,6 @@ final class Route {
   private final Map<String, String> problems = new TreeMap<>();
   private String target = "";
   private byte rank = Response.ABSENT;
-  private long membershipIndex;
   private long seenIndex;
   private int roundsLeft;
 
@@ -72,10 +71,6 @@ final class Route {
   private synchronized Outcome<Bytes> onResponse(String host, Response response) {
     rate(host, response.rank());
     searchUnlessLeader();
-    if (response.membershipIndex() != membershipIndex) {
-      membershipIndex = response.membershipIndex();
-      lane.execute(() -> ask(host));
-    }
     if (response.outcome() instanceof Outcome.Committed<Bytes> committed) {
       seenIndex = Math.max(seenIndex, committed.id().index());
       problems.remove(host);

@@ -213,7 +213,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
    * earlier commands. It fails with a {@link io.balsa.raft.model.NodeStoppedException} if the node stops, for example
    * because this version can't read the existing data. All calls then fail, too.
    *
-   * @param limits the limits of the session. With {@link SessionLimits#DEFAULT}, only 64 commands are in flight at a time,
+   * @param limits the limits of the session. With {@link SessionLimits#DEFAULT}, only 256 commands are in flight at a time,
    *     and further ones wait
    */
   public CompletableFuture<Void> connect(

@@ -86,7 +86,7 @@ public final class RaftServer<R> implements AutoCloseable {
     final ResultCodec<R> codec;
     final Map<GroupId, Membership> initialGroups = new TreeMap<>();
     Disk disk = Disk.ofSystem();
-    SessionLimits sessionLimits = ClientService.LIMITS;
+    SessionLimits sessionLimits = SessionLimits.DEFAULT;
     Consumer<RaftNode<SessionResult<R>>> onOpen = node -> {};
     private final RaftHost.Builder host;
     private @Nullable Transport transport;
@@ -153,7 +153,7 @@ public final class RaftServer<R> implements AutoCloseable {
       return this;
     }
 
-    /** Sets the limits of the clients' sessions in each group. Default: {@link ClientService#LIMITS}. */
+    /** Sets the limits of the clients' sessions in each group. Default: {@link SessionLimits#DEFAULT}. */
     public Builder<R> sessionLimits(SessionLimits limits) {
       sessionLimits = limits;
       return this;

@@ -3,7 +3,6 @@ package io.balsa.raft.testkit.application;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
 import io.balsa.raft.model.RaftException;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The application in one process. */
 public final class HostApplication {
@@ -28,7 +26,6 @@ public final class HostApplication {
 
   private int blockingCalls;
   private boolean isClosing;
-  private @Nullable ClientService clients;
 
   HostApplication(
       Stage stage, SimProcess process, RaftHost host, Consumer<RaftException> onFailure) {
@@ -42,14 +39,6 @@ public final class HostApplication {
   /** Makes random calls of this node from now on. */
   public void probe(RaftNode<?> node, ReplicaState state) {
     add(new NodeProbe(stage, process, node, state));
-  }
-
-  /** Returns the service that all groups of the host share. */
-  ClientService clients(RaftNode<?> node) {
-    if (clients == null) {
-      clients = ClientService.on(node.transport());
-    }
-    return clients;
   }
 
   void add(NodeProbe probe) {

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.application;
 
+import io.balsa.raft.client.ClientService;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.NodeId;
@@ -47,7 +48,7 @@ final class LockReplica extends Replica<SessionResult<Bytes>> {
   void start() {
     node().start();
     var unused = member().objects.connect(node(), limits);
-    member().objects.serve(application().clients(node()));
+    member().objects.serve(ClientService.on(node().transport()));
   }
 
   @Override

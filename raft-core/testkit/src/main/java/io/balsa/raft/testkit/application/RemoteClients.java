@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.application;
 
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.client.ClientService;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.client.RemoteGroup;
 import io.balsa.raft.model.Bytes;
@@ -91,7 +92,7 @@ final class RemoteClients {
     @Override
     void start() {
       node().start();
-      application().clients(node()).add(node(), ResultCodec.LONG, limits, node()::query);
+      ClientService.on(node().transport()).add(node(), ResultCodec.LONG, limits, node()::query);
     }
 
     @Override

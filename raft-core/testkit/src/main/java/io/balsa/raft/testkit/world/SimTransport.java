@@ -92,6 +92,11 @@ public class SimTransport implements Transport {
     clients = handler;
   }
 
+  @Override
+  public Optional<ClientHandler> clientHandler() {
+    return Optional.ofNullable(clients);
+  }
+
   /** Returns whether the transport has started, and has neither been closed nor crashed. */
   public final boolean isOpen() {
     return inbound != null && process.isAlive();

@@ -16,12 +16,14 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.testkit.contract.RecordingInbound;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -34,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -242,6 +245,86 @@ final class RaftClientTest {
     assertFails(commands.get(63), SessionException.Reason.TOO_MANY_PENDING, false);
     client.close();
     assertFails(commands.get(0), SessionException.Reason.CLOSED, false);
+  }
+
+  @Test
+  void sessionOpensAlthoughCallsFillTheClient() {
+    Bytes large = Bytes.wrap(new byte[(1 << 20) - 512]);
+    var queries =
+        Stream.generate(
+                () -> client.group(GroupId.of(2), ResultCodec.LONG).query(ReadMode.LOCAL, large))
+            .limit(64)
+            .toList();
+    open("a", new Tickets(), "a");
+    assertThat(runtime.join(group.openSession()).id()).isPositive();
+    assertThat(queries).noneMatch(CompletableFuture::isDone);
+  }
+
+  @Test
+  void silentHostDelaysOnlyTheFirstListing() {
+    host("a");
+    Transport slow = network.transport(NodeId.of("b"));
+    slow.start(new RecordingInbound());
+    ClientService service = ClientService.on(slow);
+    slow.serveClients((certificate, request) -> new CompletableFuture<>());
+    assertThat(runtime.join(client.hosts())).containsExactly("a");
+    var again = client.hosts();
+    runtime.advance(Duration.ofMillis(300));
+    assertThat(again).isDone();
+
+    Executor late = task -> runtime.lane("late").schedule(Duration.ofSeconds(1), task);
+    slow.serveClients(
+        (certificate, request) ->
+            service.handle(certificate, request).thenApplyAsync(body -> body, late));
+    runtime.advance(Duration.ofSeconds(10));
+    assertThat(runtime.join(client.hosts())).containsExactly("a", "b");
+  }
+
+  @Test
+  void addressOfFormerHostIsForgottenBeforeItIsReused() {
+    host("a");
+    RaftHost former = host("b");
+    assertThat(runtime.join(client.hosts())).contains("b");
+    former.close();
+    runtime.advance(Duration.ofSeconds(70));
+    dialed.clear();
+    runtime.join(client.hosts());
+    assertThat(dialed).containsOnly("a");
+  }
+
+  @Test
+  void sessionEndsWhenItIsIdleButNotWhileCommandIsPending() {
+    start("a");
+    losesResponses = true;
+    var command = group.propose(DRAW, Duration.ofMinutes(5));
+    runtime.advance(Duration.ofSeconds(100));
+    losesResponses = false;
+    assertThat(runtime.join(command)).isEqualTo(2);
+    runtime.advance(Duration.ofSeconds(61));
+    long lastIndex = node("a").status().lastIndex();
+    runtime.advance(Duration.ofSeconds(20));
+    assertThat(node("a").status().lastIndex()).isEqualTo(lastIndex);
+    assertThat(draw()).isEqualTo(3);
+  }
+
+  @Test
+  void sessionOfMemberDoesNotSlowClientsDown() {
+    start("a");
+    runtime.join(RaftSession.open(node("a")));
+    long before = node("a").status().lastIndex();
+    Stream.generate(() -> group.propose(DRAW)).limit(256).toList().forEach(runtime::join);
+    assertThat(node("a").status().lastIndex() - before).isEqualTo(256);
+  }
+
+  @Test
+  void transportHasOneService() {
+    start("a");
+    Transport transport = node("a").transport();
+    ClientService.on(transport)
+        .administration((certificate, request) -> CompletableFuture.completedFuture(request));
+    assertThat(draw()).isEqualTo(2);
+    transport.serveClients((certificate, request) -> new CompletableFuture<>());
+    assertThatThrownBy(() -> ClientService.on(transport)).hasMessageContaining("another handler");
   }
 
   @Test
