@@ -18,6 +18,8 @@ import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.SimDialer;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.SimProcess;
+import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -63,16 +65,37 @@ final class RemoteClients {
     private final RemoteGroup<Long> remote;
     private long seen;
     private boolean isServed;
+    private long offlineUntil = Long.MIN_VALUE;
 
     Seed(Group group, NodeId id) {
       super(group, id);
       hosts = List.copyOf(group.initial.members());
       remote =
-          RaftClient.builder(new SimDialer(network, process), id.value())
+          RaftClient.builder(this::request, id.value())
               .runtime(process)
               .timeout(Duration.ofNanos(stage.elections(stage.pick(List.of(4, 40)))))
               .connect()
               .group(group.id, ResultCodec.LONG);
+    }
+
+    /** A client that goes offline loses its responses, and its session may expire before it can retry. */
+    private CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
+      if (process.nanoTime() < offlineUntil) {
+        return CompletableFuture.failedFuture(new ConnectException("offline"));
+      }
+      var response = new SimDialer(network, process).request(host, request, timeout);
+      return response.thenCompose(
+          body ->
+              process.nanoTime() < offlineUntil
+                  ? CompletableFuture.failedFuture(new IOException("offline"))
+                  : response);
+    }
+
+    private void drawAndGoOffline(long nanos) {
+      draw();
+      if (process.nanoTime() >= offlineUntil) {
+        offlineUntil = process.nanoTime() + nanos;
+      }
     }
 
     @Override
@@ -115,6 +138,7 @@ final class RemoteClients {
         case 0 -> process.pause(nanos);
         case 1 -> network.cut(List.of(new Link(stage.pick(hosts).value(), process.host())), nanos);
         case 2, 3, 4 -> process.spawn(() -> read(ReadMode.LINEARIZABLE, seenByAny));
+        case 5 -> process.spawn(() -> drawAndGoOffline(2 * nanos));
         default ->
             IntStream.rangeClosed(0, stage.random.nextInt(3))
                 .forEach(i -> process.spawn(this::draw));
