@@ -7,6 +7,7 @@ import io.balsa.kv.proto.PutRequest;
 import io.grpc.StatusOr;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 import java.net.URL;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.rocksdb.RocksDB;
 
 /**
  * Refuses libraries of the application that a member can't use. It tries the libraries instead of reading their
- * versions, which repackaged jars lose. The transport checks Netty.
+ * versions, which repackaged jars lose.
  */
 final class LibraryCheck {
   private static final String REFUSAL = "the store can't use the application's libraries: ";
@@ -29,6 +30,9 @@ final class LibraryCheck {
     require(
         "com.google.protobuf:protobuf-bom to 4.33.2",
         () -> JsonFormat.printer().print(PutRequest.getDefaultInstance()));
+    require(
+        "io.netty:netty-bom to 4.1.133.Final",
+        () -> new HttpDecoderConfig().setStrictLineParsing(true));
     require(
         "io.grpc:grpc-bom to 1.81.0",
         () ->
@@ -51,7 +55,8 @@ final class LibraryCheck {
     ClassLoader loader = LibraryCheck.class.getClassLoader();
     List<URL> clients =
         loader.resources("io/balsa/kv/client/StoreClient.class").distinct().toList();
-    if (clients.size() > 1 && loader.getResource("io/balsa/shaded/raft/RaftNode.class") != null) {
+    long shaded = loader.resources("io/balsa/shaded/raft/RaftNode.class").distinct().count();
+    if (shaded > 0 && clients.size() > shaded) {
       throw new StartupException(
           REFUSAL + "remove either io.balsa:balsa-kv-shaded or the other balsa-kv* " + clients);
     }
