@@ -122,6 +122,9 @@ public interface Transport extends AutoCloseable {
     /** Like {@link Transport#checkEndpoint}. */
     default void checkEndpoint(String endpoint) {}
 
+    /** Fails the endpoint's requests and closes its connection, so that its name is resolved again. Doesn't block. */
+    default void disconnect(String endpoint) {}
+
     /** Closes all connections. */
     @Override
     default void close() {}

@@ -41,11 +41,12 @@ public final class PodMembership {
   private static final Logger log = LoggerFactory.getLogger(PodMembership.class);
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
+  private static final int PROBE_BYTES_MAX = 256;
 
   /** Precedes the sender's name in a request. No request of a client begins with this byte. */
   private static final Bytes PROBE = Bytes.wrap(new byte[] {0x7f});
 
-  /** The response of a voter without data. Other pods respond with the id of their group, which is empty at first. */
+  /** Follows the name in the response of a voter without data. Other pods send the id of their group, which is empty at first. */
   private static final Bytes LOST_VOLUME = Bytes.utf8("lost");
 
   private final RaftNode<?> node;
@@ -93,10 +94,13 @@ public final class PodMembership {
     node.transport()
         .serveClients(
             (client, request) ->
-                request.startsWith(PROBE)
+                request.startsWith(PROBE) && request.size() <= PROBE_BYTES_MAX
                     ? CompletableFuture.completedFuture(
                         membership.respond(request.slice(PROBE.size())))
                     : service.handle(client, request));
+    log.info(
+        "{} must start together (podManagementPolicy: Parallel). New and removed pods, and those without data, are added automatically",
+        membership.votingPods);
     membership.lane.execute(membership::probe);
     var unused =
         node.stopped()
@@ -113,9 +117,9 @@ public final class PodMembership {
       callers.add(caller);
     }
     NodeStatus status = node.status();
-    return status.participation() == Participation.REFUSED
-        ? LOST_VOLUME
-        : status.membership().data().group();
+    boolean isLost = status.participation() == Participation.REFUSED;
+    Bytes state = isLost ? LOST_VOLUME : status.membership().data().group();
+    return Bytes.utf8(status.self() + " " + state.toUtf8());
   }
 
   /** Starts a round. Its change expects the membership from before the probes, so late responses have no effect. */
@@ -133,16 +137,24 @@ public final class PodMembership {
     Map<NodeId, Bytes> responses = new ConcurrentSkipListMap<>();
     var unused =
         CompletableFuture.allOf(
-                targets.stream()
-                    .map(pod -> ask(pod).thenAccept(response -> responses.put(pod, response)))
-                    .toArray(CompletableFuture[]::new))
+                targets.stream().map(pod -> ask(pod, responses)).toArray(CompletableFuture[]::new))
             .whenComplete(
                 (done, unreachable) -> lane.execute(() -> onResponses(status, responses)));
   }
 
-  private CompletableFuture<Bytes> ask(NodeId pod) {
-    return dialer.request(
-        pods.endpoint(pod), Bytes.utf8(PROBE.toUtf8() + node.status().self()), TIMEOUT);
+  /** DNS can still return a former address of the pod, which another pod may have by now. */
+  private CompletableFuture<?> ask(NodeId pod, Map<NodeId, Bytes> responses) {
+    Bytes name = Bytes.utf8(pod + " ");
+    return dialer
+        .request(pods.endpoint(pod), Bytes.utf8(PROBE.toUtf8() + node.status().self()), TIMEOUT)
+        .whenComplete(
+            (response, failure) -> {
+              if (failure == null && response.startsWith(name)) {
+                responses.put(pod, response.slice(name.size()));
+              } else {
+                dialer.disconnect(pods.endpoint(pod));
+              }
+            });
   }
 
   private void onResponses(NodeStatus status, Map<NodeId, Bytes> responses) {
@@ -154,7 +166,7 @@ public final class PodMembership {
     Bytes groupId = current.data().group();
     MembershipChange unchanged = MembershipChange.keepingMembers(status.membershipId(), current);
     if (groupId.isEmpty()) {
-      Bytes newId = Bytes.ofLong(node.runtime().secureRandom().nextLong());
+      Bytes newId = Bytes.utf8(Long.toHexString(node.runtime().secureRandom().nextLong()));
       var unused =
           node.changeMembership(unchanged.withData(new Membership.Data(new TreeMap<>(), newId)));
       return;

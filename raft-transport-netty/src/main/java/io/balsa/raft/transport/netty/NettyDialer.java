@@ -75,6 +75,16 @@ public final class NettyDialer implements Dialer {
     return response;
   }
 
+  @Override
+  public synchronized void disconnect(String endpoint) {
+    if (!loop.isShuttingDown()) {
+      loop.execute(
+          () ->
+              Optional.ofNullable(connections.get(endpoint))
+                  .ifPresent(open -> open.end("disconnected")));
+    }
+  }
+
   private DialedConnection dial(String endpoint) {
     DialedConnection connection = new DialedConnection(clusterId);
     List<Address> addresses = Endpoint.find(endpoint).orElse(List.of());

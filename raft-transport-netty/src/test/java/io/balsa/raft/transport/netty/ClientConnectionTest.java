@@ -79,6 +79,14 @@ final class ClientConnectionTest {
   }
 
   @Test
+  void disconnectEndsTheConnection() {
+    start().serveClients((client, request) -> new CompletableFuture<>());
+    var response = send(dialer, HI);
+    dialer.disconnect(host.endpoint(A).orElseThrow());
+    assertThatThrownBy(response::join).hasMessageContaining("disconnected");
+  }
+
+  @Test
   void clientsAreRefusedByDefault() {
     start();
     assertUnsent(dialer, HI, "doesn't serve clients");

@@ -104,6 +104,39 @@ final class PodMembershipTest {
   }
 
   @Test
+  void podWithTheFormerAddressOfAnotherDoesNotAnswerForIt() {
+    simulate(
+        set -> {
+          set.world.sleep(5 * SECOND);
+          var dialer = new SimDialer(set.network, set.world.newProcess("stale-dns"));
+          set.start(3);
+          set.pods[3]
+              .node()
+              .transport()
+              .serveClients(
+                  (client, request) -> dialer.request("app-1", request, Duration.ofSeconds(5)));
+          set.world.sleep(10 * SECOND);
+          assertThat(set.status(0).membership().members()).isEqualTo(ids(3));
+        });
+  }
+
+  @Test
+  void groupReturnsPodByPodAfterScalingToZero() {
+    simulate(
+        set -> {
+          set.stop(0, 1, 2);
+          set.volume(0).wipe();
+          for (int pod = 0; pod < 2; pod++) {
+            set.start(pod);
+            set.world.sleep(10 * SECOND);
+            assertThat(set.status(pod).leader()).isEmpty();
+          }
+          set.start(2);
+          set.expectMembers(3);
+        });
+  }
+
+  @Test
   void rollingUpdateChangesTheNumberOfVoters() {
     simulate(
         set -> {
