@@ -15,11 +15,15 @@ interface JobLeases {
   boolean update(String job, Lease lease, long now);
 
   final class State implements JobLeases, Savable<Map<String, Lease>> {
+    /** An ended lease must still refuse the requests that were sent before its end, and were delayed. */
+    private static final long RETENTION_MILLIS = 300_000;
+
     private Map<String, Lease> leases = new TreeMap<>();
 
     @Override
     public boolean acquire(String job, Lease lease, long now) {
-      leases.values().removeIf(old -> old.until() <= now);
+      leases.values().removeIf(old -> old.until() <= now - RETENTION_MILLIS);
+      leases.computeIfPresent(job, (name, old) -> old.until() <= now ? null : old);
       return leases.putIfAbsent(job, lease) == null;
     }
 

@@ -5,6 +5,9 @@ import io.balsa.raft.recipes.LockHold;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
@@ -21,6 +24,9 @@ final class LeadershipEvents implements SmartLifecycle {
   private final RaftProperties properties;
   private final ApplicationContext context;
   private volatile List<LeaderElection> elections = List.of();
+
+  /** Shared while a grant is published. A role must not be released while its listeners are starting to work. */
+  private final ReadWriteLock granting = new ReentrantReadWriteLock();
 
   LeadershipEvents(ReplicatedLocks locks, RaftProperties properties, ApplicationContext context) {
     this.locks = locks;
@@ -42,9 +48,19 @@ final class LeadershipEvents implements SmartLifecycle {
   }
 
   private void lead(String role, LockHold hold) {
-    Leadership leadership = new Leadership(role, hold, hold.lost());
+    granting.readLock().lock();
     try {
-      context.publishEvent(new OnGrantedEvent(this, leadership, role));
+      if (hold.isValid()) {
+        grant(new Leadership(role, hold, hold.lost()));
+      }
+    } finally {
+      granting.readLock().unlock();
+    }
+  }
+
+  private void grant(Leadership leadership) {
+    try {
+      context.publishEvent(new OnGrantedEvent(this, leadership, leadership.role()));
     } finally {
       var unused = leadership.ended().thenRun(() -> revoke(leadership));
     }
@@ -62,8 +78,17 @@ final class LeadershipEvents implements SmartLifecycle {
 
   @Override
   public void stop() {
+    boolean isLocked = false;
+    try { // limited, because a listener may itself be waiting for the application to stop
+      isLocked = granting.writeLock().tryLock(properties.lockTtl().toNanos(), TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
     elections.forEach(LeaderElection::close);
     elections = List.of();
+    if (isLocked) {
+      granting.writeLock().unlock();
+    }
   }
 
   @Override

@@ -96,7 +96,8 @@ record NodeFactory(RaftProperties properties, BeanFactory beans) {
   }
 
   private Transport transport(NodeId self, Map<NodeId, String> peers) {
-    NettyTransportBuilder transport = NettyTransport.builder(self);
+    NettyTransportBuilder transport =
+        NettyTransport.builder(self).clusterId(properties.clusterId());
     peers.forEach(transport::peer);
     bean(TlsContexts.class).ifPresent(transport::tls);
     bean(PeerIdentity.class).ifPresent(transport::peerIdentity);
@@ -108,8 +109,7 @@ record NodeFactory(RaftProperties properties, BeanFactory beans) {
     RaftProperties.require(
         own.isPresent() || bean(Transport.class).isEmpty(),
         "define a Transport.Dialer bean that matches the Transport bean");
-    return own.orElseGet(
-        () -> bean(TlsContexts.class).map(NettyDialer::tls).orElseGet(NettyDialer::plaintext));
+    return own.orElseGet(() -> new NettyDialer(properties.clusterId(), bean(TlsContexts.class)));
   }
 
   private <T> Optional<T> bean(Class<T> type) {

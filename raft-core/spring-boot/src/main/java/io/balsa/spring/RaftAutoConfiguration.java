@@ -12,6 +12,7 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.util.List;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
@@ -22,6 +23,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 
 /**
  * Starts a {@link RaftNode} for the application's {@link StateMachine}, or connects a {@link RaftClient}. The default state
@@ -61,10 +64,17 @@ public class RaftAutoConfiguration {
       StateMachine<R> stateMachine,
       List<StarterObjects> added,
       ApplicationContext context) {
-    RaftNode<R> node = new NodeFactory(properties, context).start(stateMachine);
-    node.onFailure(
-        failure -> AvailabilityChangeEvent.publish(context, failure, LivenessState.BROKEN));
-    return node;
+    return new NodeFactory(properties, context).start(stateMachine);
+  }
+
+  /** A runner, because Spring Boot sets the liveness to {@code CORRECT} before it calls them. */
+  @Bean
+  @Order(Ordered.HIGHEST_PRECEDENCE)
+  @ConditionalOnBean(RaftNode.class)
+  ApplicationRunner raftLiveness(RaftNode<?> node, ApplicationContext context) {
+    return arguments ->
+        node.onFailure(
+            failure -> AvailabilityChangeEvent.publish(context, failure, LivenessState.BROKEN));
   }
 
   @Bean

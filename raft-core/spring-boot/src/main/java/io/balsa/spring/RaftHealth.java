@@ -5,16 +5,34 @@ import io.balsa.raft.RaftNode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * The health of a node, independent of the version of Spring Boot.
  *
  * @param status {@code UP}; {@code OUT_OF_SERVICE} if the node knows no leader, so that neither writes nor linearizable
- *     reads succeed, or is still joining; or {@code DOWN} if the node has stopped
+ *     reads succeed, or is still joining or catching up after its start; or {@code DOWN} if the node has stopped
  */
 record RaftHealth(String status, Map<String, Object> details) {
 
-  static RaftHealth of(RaftNode<?> node) {
+  /** Until a node has caught up once, its membership may be an old one, in which it was a voter. */
+  static Supplier<RaftHealth> of(RaftNode<?> node) {
+    AtomicBoolean hasCaughtUp = new AtomicBoolean();
+    return () -> {
+      if (!hasCaughtUp.get()) {
+        node.readBarrier()
+            .thenRun(() -> hasCaughtUp.set(true))
+            .exceptionally(failure -> null)
+            .completeOnTimeout(null, 250, TimeUnit.MILLISECONDS)
+            .join();
+      }
+      return of(node, hasCaughtUp.get());
+    };
+  }
+
+  private static RaftHealth of(RaftNode<?> node, boolean hasCaughtUp) {
     NodeStatus status = node.status();
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("node", status.self().toString());
@@ -28,7 +46,8 @@ record RaftHealth(String status, Map<String, Object> details) {
       return new RaftHealth("DOWN", details);
     }
     boolean hasJoined =
-        status.membership().contains(status.self())
+        hasCaughtUp
+            && status.membership().contains(status.self())
             && !status.membership().promotable().contains(status.self());
     return new RaftHealth(
         status.leader().isPresent() && hasJoined ? "UP" : "OUT_OF_SERVICE", details);

@@ -22,8 +22,9 @@ public class RaftHealthAutoConfiguration {
   static class Boot3 {
     @Bean
     org.springframework.boot.actuate.health.HealthIndicator raftHealthIndicator(RaftNode<?> node) {
+      var check = RaftHealth.of(node);
       return () -> {
-        RaftHealth health = RaftHealth.of(node);
+        RaftHealth health = check.get();
         return org.springframework.boot.actuate.health.Health.status(health.status())
             .withDetails(health.details())
             .build();
@@ -39,8 +40,9 @@ public class RaftHealthAutoConfiguration {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator raftHealthIndicator(
         RaftNode<?> node) {
+      var check = RaftHealth.of(node);
       return () -> {
-        RaftHealth health = RaftHealth.of(node);
+        RaftHealth health = check.get();
         return org.springframework.boot.health.contributor.Health.status(health.status())
             .withDetails(health.details())
             .build();

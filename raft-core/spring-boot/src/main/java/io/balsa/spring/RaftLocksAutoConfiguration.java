@@ -2,6 +2,7 @@ package io.balsa.spring;
 
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.spring.RaftAutoConfiguration.StarterObjects;
+import java.util.UUID;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -24,7 +25,12 @@ public class RaftLocksAutoConfiguration {
   static class Integration {
     @Bean
     LockRegistry raftLockRegistry(ReplicatedLocks locks) {
-      return key -> locks.get(key.toString());
+      return key -> {
+        RaftProperties.require(
+            key instanceof String || key instanceof Number || key instanceof UUID,
+            "use a String, Number or UUID as the key of a lock, so that all processes agree on its name");
+        return locks.get(key.toString());
+      };
     }
 
     @Bean
@@ -42,7 +48,7 @@ public class RaftLocksAutoConfiguration {
   static class ShedLock {
     @Bean
     ExtensibleLockProvider raftLockProvider(StarterObjects objects, ReplicatedLocks connected) {
-      return config -> JobLock.acquire(objects.jobs().sync(), config);
+      return config -> JobLock.acquire(objects.jobs(), config);
     }
   }
 }

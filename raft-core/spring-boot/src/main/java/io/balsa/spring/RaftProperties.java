@@ -16,6 +16,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param nodeId the id of this process's node: the name of its pod, or one of the keys of {@code peers}
  * @param peers the address of each member as {@code host:port}, by node id. This node listens on its own address
  * @param servers the comma-separated addresses of a group of which this process is only a client
+ * @param clusterId members and clients with different ids refuse each other
  * @param dataDir the directory for the log and the snapshots. Never share it between nodes
  * @param joinExisting whether the node joins an existing group, instead of forming a new one with {@code peers}. Has no
  *     effect if the directory already contains data
@@ -29,6 +30,7 @@ public record RaftProperties(
     @DefaultValue Map<String, String> peers,
     @Nullable Pods statefulSet,
     @DefaultValue("") String servers,
+    @DefaultValue("0") long clusterId,
     @DefaultValue("raft") Path dataDir,
     @DefaultValue("false") boolean joinExisting,
     @DefaultValue("false") boolean serveClients,

@@ -1,7 +1,11 @@
 package io.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.transport.netty.NettyDialer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -74,6 +78,10 @@ final class LocksStarterTest {
         start("node-id=n1", "peers.n1=" + address, "data-dir=" + dir, "serve-clients=true")) {
       member = first.getBean(Service.class);
       Context leadership = member.events.take().getContext();
+      try (var other = NettyDialer.plaintext()) {
+        assertThatThrownBy(other.request(address, Bytes.EMPTY, HOUR)::join)
+            .hasMessageContaining("instead of 7");
+      }
       try (var second = start("servers=" + address)) {
         client = second.getBean(Service.class);
         assertLocksExclude(member, client);
@@ -95,6 +103,7 @@ final class LocksStarterTest {
   }
 
   private static void assertLocksExclude(Service first, Service second) throws Exception {
+    assertThatIllegalArgumentException().isThrownBy(() -> first.registry.obtain(new byte[] {7}));
     assertThat(first.registry.executeLocked(7, () -> second.registry.obtain("7").tryLock()))
         .isFalse();
     assertThat(second.registry.executeLocked("7", () -> first.registry.obtain(7).tryLock()))
@@ -117,9 +126,18 @@ final class LocksStarterTest {
     assertThat(leases.acquire("job", new JobLeases.Lease("third", 30), 12)).isFalse();
   }
 
+  @Test
+  void delayedRequestDoesNotRepeatAJobAfterAnotherJobHasStarted() {
+    JobLeases leases = new JobLeases.State();
+    leases.acquire("job", new JobLeases.Lease("prompt", 5_000), 0);
+    leases.acquire("other", new JobLeases.Lease("prompt", 9_000), 6_000);
+    assertThat(leases.acquire("job", new JobLeases.Lease("delayed", 60_000), 1)).isFalse();
+  }
+
   private static ConfigurableApplicationContext start(String... properties) {
     return new SpringApplicationBuilder(Service.class)
         .web(WebApplicationType.NONE)
+        .properties("balsa.raft.cluster-id=7")
         .run(
             Stream.of(properties)
                 .map(property -> "--balsa.raft." + property)

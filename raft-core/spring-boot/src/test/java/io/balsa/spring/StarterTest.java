@@ -125,6 +125,7 @@ final class StarterTest {
     assertThat(follower.getBean(CounterService.class).add(5)).isInstanceOf(Outcome.Committed.class);
     assertThat(metric(leader, "balsa.raft.leader")).isEqualTo(1);
     assertThat(metric(leader, "balsa.raft.applied.index")).isPositive();
+    LifecycleStarterTest.await(() -> health(leader).startsWith("UP"));
     assertThat(health(leader)).startsWith("UP").contains("role=LEADER");
 
     leader.close();
