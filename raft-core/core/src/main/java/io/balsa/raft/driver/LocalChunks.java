@@ -11,14 +11,16 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An index of the chunks that the receiver of a snapshot already has. The key is a chunk's <em>fingerprint</em>: the first
- * eight bytes of its SHA-256 digest. Sources may be truncated or corrupt, because a chunk is used only if its whole
- * digest is the sender's. Not thread-safe.
+ * An index of the chunks that the receiver of a snapshot already has. The key is a chunk's {@link #fingerprint}. Sources
+ * may be truncated or corrupt, and fingerprints may collide, because a chunk is used only if its {@link #digest} is the
+ * sender's. Not thread-safe.
  */
 final class LocalChunks implements AutoCloseable {
   /** Limits the list of fingerprints to 1 MiB. */
@@ -45,17 +47,24 @@ final class LocalChunks implements AutoCloseable {
     this.chunker = new Chunker(chunkBytes);
   }
 
+  /** Returns the fingerprint, followed by the SHA-256 hash. */
   static Bytes digest(Bytes chunk) {
     try {
       MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
-      return Bytes.wrap(sha256.digest(chunk.toByteArray()));
+      ByteBuffer digest = ByteBuffer.allocate(Long.BYTES + 32).putLong(fingerprint(chunk));
+      return Bytes.wrap(digest.put(sha256.digest(chunk.toByteArray())).array());
     } catch (NoSuchAlgorithmException e) {
       throw new AssertionError("every JDK has SHA-256", e);
     }
   }
 
-  static long fingerprint(Bytes digest) {
-    return digest.getLong(0);
+  /** Both sides compute this for all of their data. Unlike SHA-256, CRCs are fast without the optimizing compiler. */
+  static long fingerprint(Bytes chunk) {
+    CRC32C high = new CRC32C();
+    CRC32 low = new CRC32();
+    chunk.update(high);
+    chunk.update(low);
+    return (high.getValue() << 32) | low.getValue();
   }
 
   void add(Source source) {
@@ -72,8 +81,7 @@ final class LocalChunks implements AutoCloseable {
       Chunker.Chunk chunk = chunker.read(cursor.seek(cursor.offset));
       int size = chunk.bytes().size();
       if (size > 0 && index.size() < CHUNKS_MAX) {
-        index.putIfAbsent(
-            fingerprint(digest(chunk.bytes())), new Location(cursor, cursor.offset, size));
+        index.putIfAbsent(fingerprint(chunk.bytes()), new Location(cursor, cursor.offset, size));
         cursor.offset += size;
         return true;
       }
@@ -95,7 +103,7 @@ final class LocalChunks implements AutoCloseable {
   /** Returns the chunk with this digest and size, or empty if it can't be read. */
   Optional<Bytes> read(Bytes digest, int size) {
     try {
-      Location at = index.get(fingerprint(digest));
+      Location at = index.get(digest.getLong(0));
       return at == null || at.size() != size
           ? Optional.empty()
           : Optional.of(at.cursor().read(at)).filter(chunk -> digest(chunk).equals(digest));

@@ -116,11 +116,8 @@ final class SnapshotTransfer {
    * @throws AbortedException if the transfer was aborted before
    */
   CompletableFuture<Void> offer(Chunker.Chunk chunk) {
-    if (peerChunks.length > 0) {
-      Bytes digest = LocalChunks.digest(chunk.bytes());
-      if (Arrays.binarySearch(peerChunks, LocalChunks.fingerprint(digest)) >= 0) {
-        return offer(digest, chunk.last(), chunk.bytes().size());
-      }
+    if (Arrays.binarySearch(peerChunks, LocalChunks.fingerprint(chunk.bytes())) >= 0) {
+      return offer(LocalChunks.digest(chunk.bytes()), chunk.last(), chunk.bytes().size());
     }
     return offer(chunk.bytes(), chunk.last(), 0);
   }

@@ -242,7 +242,8 @@ public sealed interface Message {
    *     were committed in this term or earlier. The sender may no longer be the leader
    * @param transferId increases with each transfer of a term. A sender that has lost its disk reuses the ids of earlier
    *     terms, so only both together identify a transfer
-   * @param reusedBytes 0, or the size of a chunk that the receiver already has; {@code chunk} is then its SHA-256 digest
+   * @param reusedBytes 0, or the size of a chunk that the receiver already has; {@code chunk} is then its fingerprint
+   *     and its SHA-256 hash
    * @param totalBytes the size of the snapshot, or 0 if unknown; only used to report progress
    */
   record InstallSnapshotRequest(
@@ -269,7 +270,7 @@ public sealed interface Message {
   /**
    * Reports the number of bytes received so far, or -1 if the receiver has abandoned the transfer.
    *
-   * @param fingerprints the first eight bytes of the SHA-256 digest of each chunk that the receiver already has. Empty
+   * @param fingerprints the CRC-32C and the CRC-32 of each chunk that the receiver already has. Empty
    *     except in the acknowledgement of the first chunk
    */
   record InstallSnapshotResponse(long term, long transferId, long nextOffset, Bytes fingerprints)
