@@ -61,10 +61,10 @@ public final class Application {
   public void addLock(SimNetwork network, boolean trustsClocks) {
     SessionLimits limits =
         SessionLimits.DEFAULT
-            .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(12, 60)))))
+            .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(6, 30)))))
             .withCommandsMax(stage.pick(List.of(1, 64)))
             .withResultBytesMax(stage.pick(List.of(0, 0, 1_000)));
-    Duration ttl = Duration.ofNanos(stage.elections(stage.pick(List.of(8, 16))));
+    Duration ttl = Duration.ofNanos(stage.elections(stage.pick(List.of(4, 12))));
     LockUser.Contest contest =
         new LockUser.Contest(stage.pick(List.of(1, 1, 2)), ttl, trustsClocks, new TreeMap<>());
     add((group, id) -> new LockReplica(group, id, limits, contest, network));

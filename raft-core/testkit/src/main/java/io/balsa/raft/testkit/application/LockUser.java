@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A member or a client that acquires a lock or a permit, gives up waiting, and releases it. */
 final class LockUser {
+  private static final int WAITERS_MAX = 3;
+
   /**
    * What all users share.
    *
@@ -30,10 +32,7 @@ final class LockUser {
   private final String name;
   private final Contest contest;
   private final ReplicatedLocks locks;
-
-  /** One waiter per process, because more renewals would overload the slowest simulated groups. */
-  private boolean isWaiting;
-
+  private int waiters;
   private boolean isServed;
   private @Nullable Throwable lastFailure;
 
@@ -47,19 +46,19 @@ final class LockUser {
   }
 
   void work() {
-    if (isWaiting) {
+    if (waiters == WAITERS_MAX) {
       return;
     }
     boolean isLast = !stage.isActive();
     isServed = false;
-    isWaiting = true;
+    waiters++;
     long timeout = stage.elections(isLast || stage.oneIn(2) ? 100_000 : stage.random.nextInt(3));
     CompletableFuture<Optional<LockHold>> acquired =
         locks.tryAcquirePermit("a", contest.permits(), Duration.ofNanos(timeout));
     var unused =
         acquired.whenComplete(
             (hold, failure) -> {
-              isWaiting = false;
+              waiters--;
               isServed |= isLast && failure == null && hold.isPresent();
               lastFailure = failure;
             });
@@ -101,7 +100,9 @@ final class LockUser {
     if (isServed) {
       return calls.unsettled();
     }
-    work();
+    if (waiters == 0) {
+      work();
+    }
     return Optional.of(name + " doesn't get the lock (last failure: " + lastFailure + ")");
   }
 }
