@@ -193,14 +193,18 @@ final class LogAppender {
     sealed.force();
   }
 
+  /** Returns the space that a new segment needs for its head and its seal. */
+  long overheadBytes() {
+    long bytes = Segment.HEADER_BYTES + SEALED_BYTES;
+    for (GroupIndex group : groups.get()) {
+      bytes += RecordFrame.sizeOf(RecordBody.sizeOfGroupState(group));
+    }
+    return bytes;
+  }
+
   /** Creates a segment whose head contains the state of all groups, and renames the file once the head is durable. */
   private Segment makeSegment(long number, long bodyBytesMax) {
-    long stateBytes = 0;
-    for (GroupIndex group : groups.get()) {
-      stateBytes += RecordFrame.sizeOf(RecordBody.sizeOfGroupState(group));
-    }
-    long bytesMin =
-        Segment.HEADER_BYTES + stateBytes + RecordFrame.sizeOf(bodyBytesMax) + SEALED_BYTES;
+    long bytesMin = overheadBytes() + RecordFrame.sizeOf(bodyBytesMax);
     SegmentPreallocator.PreparedFile ready = spare.take(bytesMin);
     Path path = Segment.pathOf(directory.path(), number);
     Segment created = Segment.create(path, ready.file(), directory.storeId(), number);

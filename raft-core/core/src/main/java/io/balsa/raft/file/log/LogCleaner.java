@@ -72,9 +72,12 @@ final class LogCleaner {
     deleteUnused();
   }
 
+  /** Copying can't free the heads of segments, so a third of the rest must be unused. Otherwise, each new segment could cause a copy of the whole log. */
   private boolean isTooLarge() {
     long liveBytes = groups.stream().mapToLong(GroupIndex::liveBytes).sum();
-    return (segments.size() - 2) * spare.segmentBytes() > 2 * liveBytes;
+    long room = Math.max(spare.segmentBytes() - appender.overheadBytes(), spare.segmentBytes() / 8);
+    long full = segments.size() - 2L;
+    return full * spare.segmentBytes() > 2 * liveBytes && full * room > liveBytes * 3 / 2;
   }
 
   /** Copies the group's entries from the segment until the budget is spent, and returns their size. */

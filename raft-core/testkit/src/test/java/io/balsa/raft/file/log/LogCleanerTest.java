@@ -87,6 +87,19 @@ final class LogCleanerTest {
     }
   }
 
+  @Test
+  void headsOfSegmentsDontCountAsGarbage() {
+    try (SegmentedLog log = SegmentedLog.on(Disk.ofSystemWithoutFlush(), directory, 16 << 10)) {
+      for (int group = 0; group < 80; group++) {
+        log.open(GroupId.of(group));
+      }
+      for (int index = 0; index < 200; index++) {
+        append(log, 0, entries(index, 1));
+      }
+      assertThat(Segment.pathOf(directory, 1)).as("copying would free nothing").exists();
+    }
+  }
+
   private SegmentedLog open() {
     return SegmentedLog.on(Disk.ofSystemWithoutFlush(), directory, SEGMENT_BYTES);
   }
