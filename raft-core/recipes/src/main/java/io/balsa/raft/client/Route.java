@@ -23,6 +23,9 @@ final class Route {
   /** Longer than a node's default timeouts, whose outcomes are more precise. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
+  /** A frozen or disconnected leader sends no error, and leases can't wait for the timeout. */
+  private static final Duration SILENCE = Duration.ofMillis(500);
+
   /** The rounds of a search after the last request, which outlast the backoff of a session. */
   private static final int ROUNDS = 12;
 
@@ -59,13 +62,33 @@ final class Route {
       host = target;
       request = new Request(kind, group, seenIndex, body);
     }
-    return hosts
-        .send(host, request, ATTEMPT_TIMEOUT)
-        .handle(
-            (response, failure) ->
-                failure == null
-                    ? onResponse(host, response)
-                    : onFailure(host, Hosts.unwrap(failure)));
+    CompletableFuture<Outcome<Bytes>> attempt =
+        hosts
+            .send(host, request, ATTEMPT_TIMEOUT)
+            .handle(
+                (response, failure) ->
+                    failure == null
+                        ? onResponse(host, response)
+                        : onFailure(host, Hosts.unwrap(failure)));
+    if (kind == Request.PROPOSE) { // A query may be a long poll.
+      var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
+      var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
+    }
+    return attempt;
+  }
+
+  /** Doubts that the host still leads, and ends the attempt as soon as another host does. */
+  private void onSilence(String host, CompletableFuture<Outcome<Bytes>> attempt) {
+    synchronized (this) {
+      if (host.equals(target)) {
+        rank = (byte) Math.min(rank, Response.FOLLOWER);
+      }
+      if (rank != Response.LEADER) {
+        searchUnlessLeader();
+        return;
+      }
+    }
+    attempt.complete(new Outcome.Unknown<>());
   }
 
   private synchronized Outcome<Bytes> onResponse(String host, Response response) {

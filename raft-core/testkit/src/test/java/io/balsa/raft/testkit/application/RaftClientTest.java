@@ -54,6 +54,7 @@ final class RaftClientTest {
   private final Map<String, RaftNode<SessionResult<Long>>> nodes = new TreeMap<>();
   private final Set<String> unreachable = new TreeSet<>();
   private final List<String> dialed = new ArrayList<>();
+  private String frozen = "";
   private boolean losesResponses;
   private final RaftClient client = connect();
   private final RemoteGroup<Long> group = client.group(GROUP, ResultCodec.LONG);
@@ -64,6 +65,13 @@ final class RaftClientTest {
 
   private CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
     dialed.add(host);
+    if (host.equals(frozen)) {
+      CompletableFuture<Bytes> silence = new CompletableFuture<>();
+      runtime
+          .lane("frozen")
+          .schedule(timeout, () -> silence.completeExceptionally(new IOException("timeout")));
+      return silence;
+    }
     return unreachable.contains(host)
         ? CompletableFuture.failedFuture(new ConnectException("no route"))
         : dialer
@@ -144,6 +152,18 @@ final class RaftClientTest {
     assertThat(dialed).hasSize(256).containsOnly(find(true));
     assertThat(commands.stream().map(runtime::join)).doesNotHaveDuplicates();
     assertThat(runtime.join(client.hosts())).containsExactly("a", "b", "c", "d");
+  }
+
+  /** A client that waits for the timeout of its attempt loses its locks. */
+  @Test
+  void commandDoesntWaitForSilentFormerLeader() {
+    start("a", "b", "c");
+    runtime.advance(Duration.ofSeconds(1));
+    frozen = find(true);
+    runtime.join(node(frozen).transferLeadership());
+    var command = group.propose(DRAW);
+    runtime.advance(Duration.ofSeconds(2));
+    assertThat(command).isCompletedWithValue(2L);
   }
 
   @Test
