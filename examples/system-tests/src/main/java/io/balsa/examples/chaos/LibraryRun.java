@@ -16,6 +16,7 @@ import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Repeater;
 import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.recipes.LockHold;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.raft.recipes.ReplicatedObjects;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
@@ -45,6 +47,7 @@ final class LibraryRun {
   private final Cluster cluster;
   private final Recorder recorder;
   private final FaultPhases phases;
+  private final Progress progress;
   private final Findings holders;
   private final Map<String, HoldChecker> checkers = new ConcurrentHashMap<>();
 
@@ -53,6 +56,7 @@ final class LibraryRun {
     this.cluster = supervisor.cluster();
     this.recorder = recorder;
     this.phases = new FaultPhases(plan, new LibraryContext(supervisor, progress::log), recorder);
+    this.progress = progress;
     this.holders = new Findings("holders", progress::log);
   }
 
@@ -82,29 +86,57 @@ final class LibraryRun {
 
   /** A client that shares the links of one member, and therefore its network faults. */
   private final class Contender {
-    final ReplicatedObjects objects = new ReplicatedObjects();
-    final ReplicatedLocks locks = LockServer.addLocks(objects);
+    final Map<String, String> proxies = new HashMap<>();
     final Dialer dialer = NettyDialer.plaintext();
-    final RaftClient client;
     final Repeater thread;
+    volatile RaftClient client;
+    volatile ReplicatedLocks locks;
+
+    /** Requests and responses wait for this future. */
+    volatile CompletableFuture<Void> awake = CompletableFuture.completedFuture(null);
 
     Contender(int number) {
       String site = cluster.member(number % plan.nodes()).name();
-      Map<String, String> proxies = new HashMap<>();
       for (ClusterMember to : cluster.members()) {
         var proxy = new InetSocketAddress(FreePorts.HOST, FreePorts.take());
         var target = new InetSocketAddress(FreePorts.HOST, to.peerPort());
         cluster.links().open(site, to.name(), proxy, target);
-        proxies.put(to.peerUrl().replace("http://", ""), FreePorts.HOST + ":" + proxy.getPort());
+        proxies.put(LockServer.endpoint(to), FreePorts.HOST + ":" + proxy.getPort());
       }
-      Dialer throughLinks =
-          (to, body, timeout) ->
-              dialer.request(Objects.requireNonNull(proxies.get(to), to), body, timeout);
-      client = RaftClient.connect(throughLinks, String.join(",", proxies.keySet()));
-      Await.until("a client is connected", DEADLINE, objects.connect(client)::isDone);
+      connect();
       SplittableRandom random = new SplittableRandom(plan.seed() + 1 + number);
       Duration pause = Duration.ofSeconds(plan.clients()).dividedBy(plan.rate());
       thread = new Repeater("client-" + number, () -> pause, () -> step(number, random));
+    }
+
+    private void connect() {
+      ReplicatedObjects objects = new ReplicatedObjects();
+      locks = LockServer.addLocks(objects);
+      client = RaftClient.connect(this::request, String.join(",", proxies.keySet()));
+      var unused = objects.connect(client);
+    }
+
+    private CompletableFuture<Bytes> request(String to, Bytes body, Duration timeout) {
+      String proxy = Objects.requireNonNull(proxies.get(to), to);
+      return awake
+          .thenCompose(now -> dialer.request(proxy, body, timeout))
+          .thenCompose(response -> awake.thenApply(now -> response));
+    }
+
+    /** Holds back all traffic. Afterwards it arrives late, as after a pause, or never, as after a crash. */
+    private void fallSilent(int number, SplittableRandom random) {
+      boolean crashes = random.nextBoolean();
+      progress.log("client " + number + (crashes ? " crashes" : " pauses") + " with a lock");
+      awake = new CompletableFuture<>();
+      var unused =
+          Await.holds(
+              Duration.ofMillis(random.nextLong(2 * LockServer.TTL.toMillis())), cluster::isClosed);
+      if (crashes) {
+        client.close();
+        awake = CompletableFuture.completedFuture(null);
+        connect();
+      }
+      awake.complete(null);
     }
 
     private void step(int number, SplittableRandom random) {
@@ -123,6 +155,9 @@ final class LibraryRun {
             .computeIfAbsent(name, key -> new HoldChecker(permits, holders))
             .onAcquired(name, hold);
         recorder.end(call, Completion.Type.OK, List.of(name, hold.token()), hold.token(), "");
+        if (isLong && !plan.faults().isEmpty() && random.nextBoolean()) {
+          fallSilent(number, random);
+        }
         long millis = random.nextLong(isLong ? 2 * LockServer.TTL.toMillis() : 30);
         var unused = Await.holds(Duration.ofMillis(millis), hold.lost()::isDone);
       }

@@ -2,6 +2,7 @@ package io.balsa.examples.chaos.cluster;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.RaftNode;
@@ -13,6 +14,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.recipes.ReplicatedCounter;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.server.AdminService;
 import io.balsa.raft.testkit.zoo.PatchCompiler;
 import io.balsa.raft.testkit.zoo.PlantedBug;
 import io.balsa.raft.transport.netty.NettyTransport;
@@ -36,6 +38,11 @@ public final class LockServer {
 
   public static ReplicatedLocks addLocks(ReplicatedObjects objects) {
     return objects.addLocks("locks", TTL);
+  }
+
+  /** Returns the endpoint by which the members know this one. Only they can resolve it. */
+  public static String endpoint(ClusterMember member) {
+    return member.peerUrl().replace("http://", "");
   }
 
   /** @param bug one of the simulator's planted bugs, or empty */
@@ -77,7 +84,9 @@ public final class LockServer {
                 .logStore(FileLogStore.at(data.resolve("log")))
                 .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots"))));
     node.bindToProcess();
-    objects.serve(ClientService.on(node.transport()));
+    ClientService clients = ClientService.on(node.transport());
+    clients.administration(AdminService.of(node, certificate -> true));
+    objects.serve(clients);
 
     URI url = URI.create(flag(args, "--listen-client-urls="));
     HttpServer http = HttpServer.create(new InetSocketAddress(url.getHost(), url.getPort()), 0);

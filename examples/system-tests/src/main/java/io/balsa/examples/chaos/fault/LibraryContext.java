@@ -1,11 +1,20 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.checker.Findings;
+import io.balsa.examples.chaos.cluster.LockServer;
 import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.raft.client.RaftClient;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.transport.netty.NettyDialer;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +27,7 @@ public final class LibraryContext extends FaultContext {
   public static final List<Fault> FAULTS =
       Stream.of(ProcessFaults.all(), LinkFaults.all(), DiskFaults.all(), ClockFaults.all())
           .flatMap(List::stream)
-          .filter(fault -> !List.of("backlog", "corrupt", "disk-loss").contains(fault.name()))
+          .filter(fault -> !List.of("backlog", "corrupt").contains(fault.name()))
           .toList();
 
   public LibraryContext(Supervisor supervisor, Consumer<String> log) {
@@ -38,6 +47,24 @@ public final class LibraryContext extends FaultContext {
       return false; // Down or paused.
     } finally {
       connection.disconnect();
+    }
+  }
+
+  /** Readmits a member without data: it becomes a learner, and then a voter. */
+  @Override
+  void replace(ClusterMember member) {
+    Map<String, String> ports = new HashMap<>();
+    members()
+        .forEach(
+            each -> ports.put(LockServer.endpoint(each), FreePorts.HOST + ":" + each.peerPort()));
+    try (Dialer dialer = NettyDialer.plaintext();
+        RaftClient client =
+            RaftClient.connect(
+                (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout),
+                String.join(",", ports.keySet()))) {
+      RaftAdmin.of(client).addMember(GroupId.DEFAULT, LockServer.endpoint(member));
+    } catch (IllegalStateException e) {
+      throw new HarnessException("can't readmit " + member.name() + ": " + e.getMessage());
     }
   }
 
