@@ -32,6 +32,7 @@ class ReadmeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String ROCKS =
       "../../../storage-rocksdb/src/test/java/io/balsa/raft/storage/rocksdb/state/RocksStateSimulationTest.java";
+  private static final String LOCKS = "test/java/io/balsa/examples/readme/LocksExample.java";
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
   private static final NodeId N3 = NodeId.of("n3");
@@ -49,6 +50,12 @@ class ReadmeTest {
     "order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
     "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
+    "locks-member, " + LOCKS,
+    "locks-lock, " + LOCKS,
+    "locks-semaphore, " + LOCKS,
+    "locks-election, " + LOCKS,
+    "locks-serve, " + LOCKS,
+    "locks-client, " + LOCKS,
     "rocks-ledger, " + ROCKS,
     "rocks-simulation, " + ROCKS,
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
