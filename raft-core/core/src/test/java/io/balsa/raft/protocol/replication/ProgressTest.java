@@ -29,6 +29,14 @@ class ProgressTest {
   }
 
   @Test
+  void suspectedLossOfLogDoesntEndRecovery() {
+    Progress progress = replicatingFrom(10, 4);
+    progress.awaitSnapshot();
+    progress.onSnapshotSent(20);
+    assertThat(progress.restarted(21).isRecovering()).isTrue();
+  }
+
+  @Test
   void newFollowerIsProbedOnceUntilItResponds() {
     Progress progress = new Progress(11, window(4), 0);
     assertThat(progress.isPaused()).isFalse();
