@@ -90,6 +90,7 @@ final class LibraryRun {
     final Dialer dialer = NettyDialer.plaintext();
     final Repeater thread;
     volatile RaftClient client;
+    volatile CompletableFuture<Void> connected;
     volatile ReplicatedLocks locks;
 
     /** Requests and responses wait for this future. */
@@ -104,6 +105,7 @@ final class LibraryRun {
         proxies.put(LockServer.endpoint(to), FreePorts.HOST + ":" + proxy.getPort());
       }
       connect();
+      Await.until("a client is connected", DEADLINE, connected::isDone);
       SplittableRandom random = new SplittableRandom(plan.seed() + 1 + number);
       Duration pause = Duration.ofSeconds(plan.clients()).dividedBy(plan.rate());
       thread = new Repeater("client-" + number, () -> pause, () -> step(number, random));
@@ -113,7 +115,7 @@ final class LibraryRun {
       ReplicatedObjects objects = new ReplicatedObjects();
       locks = LockServer.addLocks(objects);
       client = RaftClient.connect(this::request, String.join(",", proxies.keySet()));
-      var unused = objects.connect(client);
+      connected = objects.connect(client);
     }
 
     private CompletableFuture<Bytes> request(String to, Bytes body, Duration timeout) {

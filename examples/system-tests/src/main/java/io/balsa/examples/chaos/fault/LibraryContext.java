@@ -25,10 +25,12 @@ import java.util.stream.Stream;
 public final class LibraryContext extends FaultContext {
   /** The faults that need neither the store's API nor its files. */
   public static final List<Fault> FAULTS =
-      Stream.of(ProcessFaults.all(), LinkFaults.all(), DiskFaults.all(), ClockFaults.all())
-          .flatMap(List::stream)
-          .filter(fault -> !List.of("backlog", "corrupt").contains(fault.name()))
-          .toList();
+      Faults.named(
+          Stream.of(ProcessFaults.all(), LinkFaults.all(), DiskFaults.all(), ClockFaults.all())
+              .flatMap(List::stream)
+              .map(Fault::name)
+              .filter(name -> !List.of("backlog", "corrupt").contains(name))
+              .toList());
 
   public LibraryContext(Supervisor supervisor, Consumer<String> log) {
     super(supervisor, Map.of(), () -> 0, new Accounts(new Findings("intruders")), log);
