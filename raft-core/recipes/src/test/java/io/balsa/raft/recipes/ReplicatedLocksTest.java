@@ -130,10 +130,11 @@ final class ReplicatedLocksTest {
   @Test
   void ticketOfCallThatWasCancelledInFlightIsReleased() throws Exception {
     group.network().cutOneWay(leader.id(), follower.id());
-    follower.lock.acquire("a").cancel(false);
+    CompletableFuture<LockHold> acquired = follower.lock.acquire("a");
     while (leader.state.tickets().isEmpty()) {
       get(leader.map.put("k", ""));
     }
+    assertThat(acquired.cancel(false)).isTrue();
     group.network().heal();
     get(leader.lock.acquire("a")).close();
   }
