@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
-import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
@@ -17,9 +16,9 @@ import java.util.stream.LongStream;
  * stream has an empty chunk. Not thread-safe.
  */
 final class Chunker {
-  /** The same on all nodes, because the algorithm of {@link Random} is specified. */
+  /** A pseudo-random value for each byte, the same on all nodes. */
   private static final long[] GEAR =
-      LongStream.generate(new Random(0)::nextLong).limit(256).toArray();
+      LongStream.iterate(0x9e3779b97f4a7c15L, Chunker::xorshift).limit(256).toArray();
 
   private final int bytesMax;
 
@@ -86,5 +85,11 @@ final class Chunker {
       }
     }
     return bytesMax;
+  }
+
+  private static long xorshift(long previous) {
+    long next = previous ^ (previous << 13);
+    next ^= next >>> 7;
+    return next ^ (next << 17);
   }
 }

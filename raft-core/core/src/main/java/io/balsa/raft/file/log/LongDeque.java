@@ -5,7 +5,7 @@ import java.util.Objects;
 
 /** A queue of primitive {@code long} values that can also be truncated at its end. Not thread-safe. */
 final class LongDeque {
-  private long[] ring = new long[16];
+  private long[] ring = new long[4];
   private int head;
   private int size;
 
