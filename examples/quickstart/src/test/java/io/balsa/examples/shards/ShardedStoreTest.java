@@ -66,6 +66,16 @@ class ShardedStoreTest {
   }
 
   @Test
+  void malformedEndpointsAreRefused() {
+    String seed = "127.0.0.1:" + FreePorts.take(1).get(0);
+    assertThatThrownBy(() -> ShardedStore.connect("n1=" + seed))
+        .hasMessageContaining("must have the form host:port");
+    assertThatThrownBy(() -> ShardedStore.run("admin", seed, "move", "3", "n1", "n4"))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("must have the form host:port");
+  }
+
+  @Test
   void onlyTheAllowedCertificateAdministers(@TempDir Path dir) {
     var ca = new CertificateAuthority(dir, "ca");
     NodeId self = NodeId.of("n1");

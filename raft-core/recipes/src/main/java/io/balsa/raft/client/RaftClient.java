@@ -100,8 +100,11 @@ public final class RaftClient implements AutoCloseable {
   /**
    * Sends one request to the {@linkplain ClientService#administration administration} of a host. The future fails like that
    * of {@link Dialer#request}, or with an {@link IllegalStateException} that has the message of the handler's exception.
+   *
+   * @throws IllegalArgumentException if the endpoint is malformed
    */
   public CompletableFuture<Bytes> administer(String endpoint, Bytes request, Duration limit) {
+    dialer.checkEndpoint(endpoint);
     return hosts
         .send(endpoint, new Request(Request.ADMINISTER, GroupId.HOST, 0, request), limit)
         .thenApply(

@@ -1,6 +1,7 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.server.Reconciler.Pending;
 import java.util.Collection;
@@ -61,6 +62,21 @@ final class ClusterView {
     return replicas(group)
         .filter(replica -> replica.last().index() > 0)
         .max(Comparator.comparing(ReplicaStatus::last));
+  }
+
+  /** Returns the members that show no working replica, with these groups. Omits witnesses, which serve no clients. */
+  SortedMap<NodeId, SortedSet<GroupId>> failedMembers() {
+    SortedMap<NodeId, SortedSet<GroupId>> failed = new TreeMap<>();
+    for (GroupId group : groups()) {
+      Membership membership = newest(group).map(ReplicaStatus::membership).orElse(Membership.NONE);
+      for (NodeId member : membership.members()) {
+        if (!membership.isWitness(member)
+            && !has(group, member, replica -> replica.isReady() || replica.takesPart())) {
+          failed.computeIfAbsent(member, id -> new TreeSet<>()).add(group);
+        }
+      }
+    }
+    return failed;
   }
 
   boolean isDeleted(GroupId group) {

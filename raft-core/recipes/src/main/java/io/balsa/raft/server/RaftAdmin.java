@@ -94,20 +94,23 @@ public final class RaftAdmin {
     run(group, List.of(), steps -> steps.remove(member));
   }
 
-  /** Replaces a voter, which may be down, once the new replica has caught up. The new voter inherits the priority. */
+  /**
+   * Replaces a voter, which may be down, once the new replica has caught up. The new voter inherits the priority. If the target
+   * is a voter and {@code from} isn't, the move counts as complete, even if {@code from} has never been a member.
+   */
   public void moveReplica(GroupId group, NodeId from, String toEndpoint) {
     log.info("moving {} from {} to {}", group, from, toEndpoint);
     run(group, List.of(toEndpoint), steps -> steps.move(from, toEndpoint));
   }
 
   /**
-   * Spreads the replicas and leaders of all groups evenly over exactly these hosts, after a {@link #repair}. This fills new hosts
-   * and drains all others, which may be down. Each group keeps its number of voters, and loses the learners that won't be
-   * promoted. One replica moves at a time.
+   * Spreads the replicas and leaders of all groups evenly over exactly these hosts, after a {@link #repair} of the running
+   * members. This fills new hosts and drains all others, which may be down. Each group keeps its number of voters, and loses
+   * the learners that won't be promoted. One replica moves at a time.
    */
   public void rebalance(Collection<String> endpoints) {
     SortedMap<NodeId, String> hosts = view(endpoints).idsAt(endpoints);
-    repair();
+    failIfAny(repairRunningMembers());
     ClusterView view;
     Optional<Placement.Move> next;
     do {
@@ -125,8 +128,24 @@ public final class RaftAdmin {
   /**
    * Refills the running members that have lost their data, and deletes replicas that were removed while their host was down. If
    * this fails for a group, the others are still repaired.
+   *
+   * @throws IllegalStateException also if, at the end, a member other than a witness doesn't answer or has no working replica
    */
   public void repair() {
+    List<String> failures = repairRunningMembers();
+    ClusterView view = view(List.of());
+    for (var member : view.failedMembers().entrySet()) {
+      failures.add(
+          view.hosts.containsKey(member.getKey())
+              ? "%s has no working replica of %s; see its log"
+                  .formatted(member.getKey(), member.getValue())
+              : "%s doesn't answer, but is a member of %s. Start it and repeat the call, or rebalance without it"
+                  .formatted(member.getKey(), member.getValue()));
+    }
+    failIfAny(failures);
+  }
+
+  private List<String> repairRunningMembers() {
     List<String> failures = new ArrayList<>();
     for (GroupId group : groups()) {
       try {
@@ -136,6 +155,10 @@ public final class RaftAdmin {
         failures.add(String.valueOf(e.getMessage()));
       }
     }
+    return failures;
+  }
+
+  private static void failIfAny(List<String> failures) {
     if (!failures.isEmpty()) {
       throw new IllegalStateException(String.join("\n", failures));
     }

@@ -64,7 +64,7 @@ public record ReplicaStatus(
     return "%s %s, %s, applied %d of %d, %s%s"
         .formatted(
             group,
-            isStopped ? "STOPPED" : takesPart() ? role : participation,
+            isStopped ? "STOPPED (see the host's log)" : takesPart() ? role : participation,
             isReady ? "ready" : "not ready",
             appliedIndex,
             last.index(),

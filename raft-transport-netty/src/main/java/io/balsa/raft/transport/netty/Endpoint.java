@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class Endpoint {
   private static final int PORT_MAX = 65_535;
   private static final Pattern FORM =
-      Pattern.compile("(?:https?://)?(\\[[0-9A-Fa-f:.%\\w]+]|[^:\\s\\[\\]/]+):(\\d{1,5})");
+      Pattern.compile("(?:https?://)?(\\[[0-9A-Fa-f:.%\\w]+]|[^=:\\s\\[\\]/]+):(\\d{1,5})");
 
   private Endpoint() {}
 

@@ -113,6 +113,34 @@ class RaftAdminTest {
   }
 
   @Test
+  void repairDoesWhatItCanAndNamesTheRest() {
+    simulate(
+        1,
+        servers -> {
+          servers.admin.createGroup(G9, ALL);
+          servers.replaceVolume("n4");
+          servers.damaged = Set.of("n1/g0");
+          servers.restart("n1");
+          servers.crash("n5");
+          assertThatThrownBy(servers.admin::repair)
+              .hasMessageContainingAll("n1 has no working replica of [g0]", "n5 doesn't answer");
+          assertThat(servers.count(ReplicaStatus::isReady)).containsExactly(4L, 5L, 5L, 1L);
+        });
+  }
+
+  @Test
+  void rebalanceDrainsAHostThatIsDown() {
+    simulate(
+        1,
+        servers -> {
+          servers.crash("n1");
+          servers.admin.rebalance(List.of("n2", "n3", "n4"));
+          servers.admin.repair();
+          assertThat(servers.count(ReplicaStatus::isReady)).containsExactly(4L, 4L, 4L, 0L);
+        });
+  }
+
+  @Test
   void lateDeletionSparesAReplicaThatHasReturned() {
     simulate(
         1,
