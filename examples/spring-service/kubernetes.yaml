@@ -13,7 +13,7 @@ spec:
   serviceName: billing-pods
   replicas: 3
   podManagementPolicy: Parallel # The first election needs all voters.
-  minReadySeconds: 60 # DNS caches must forget the old address before the next pod is updated.
+  minReadySeconds: 75 # DNS caches must forget the old address before the next pod is updated.
   selector:
     matchLabels: {app: billing}
   template:

@@ -3,7 +3,9 @@ package io.balsa.spring;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.recipes.ReplicatedCounter;
 import io.balsa.raft.recipes.ReplicatedLocks;
+import io.balsa.raft.recipes.ReplicatedMap;
 import io.balsa.raft.recipes.ReplicatedObject;
 import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.spi.LogStore;
@@ -47,9 +49,15 @@ public class RaftAutoConfiguration {
     return new ReplicatedObjects();
   }
 
+  /** Depends on the application's objects, so that they are added before the node or the client starts. */
   @Bean
   @ConditionalOnBean(ReplicatedObjects.class)
-  StarterObjects raftStarterObjects(ReplicatedObjects objects, RaftProperties properties) {
+  StarterObjects raftStarterObjects(
+      ReplicatedObjects objects,
+      RaftProperties properties,
+      List<ReplicatedObject<?>> own,
+      List<ReplicatedMap<?, ?>> maps,
+      List<ReplicatedCounter> counters) {
     return new StarterObjects(
         objects.addLocks("balsa-locks", properties.lockTtl()),
         objects.add("balsa-jobs", JobLeases.class, new JobLeases.State()));

@@ -45,12 +45,18 @@ record RaftHealth(String status, Map<String, Object> details) {
       details.put("error", reason(node));
       return new RaftHealth("DOWN", details);
     }
-    boolean hasJoined =
-        hasCaughtUp
-            && status.membership().contains(status.self())
-            && !status.membership().promotable().contains(status.self());
-    return new RaftHealth(
-        status.leader().isPresent() && hasJoined ? "UP" : "OUT_OF_SERVICE", details);
+    if (status.leader().isEmpty()) {
+      details.put(
+          "reason",
+          "no leader is known: check that a majority of the voters runs and is reachable; a new group needs all of them");
+    } else if (!status.membership().contains(status.self())) {
+      details.put("reason", "waiting to be added to the group");
+    } else if (!hasCaughtUp) {
+      details.put("reason", "catching up after the start");
+    } else if (status.membership().promotable().contains(status.self())) {
+      details.put("reason", "waiting to become a voter");
+    }
+    return new RaftHealth(details.containsKey("reason") ? "OUT_OF_SERVICE" : "UP", details);
   }
 
   private static String reason(RaftNode<?> node) {

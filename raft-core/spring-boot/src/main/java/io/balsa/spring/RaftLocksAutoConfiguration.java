@@ -3,6 +3,7 @@ package io.balsa.spring;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.spring.RaftAutoConfiguration.StarterObjects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,8 +11,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** Offers the locks to Spring Integration and ShedLock, if they are on the class path and have no other provider. */
@@ -47,8 +50,16 @@ public class RaftLocksAutoConfiguration {
   @ConditionalOnMissingBean(LockProvider.class)
   static class ShedLock {
     @Bean
-    ExtensibleLockProvider raftLockProvider(StarterObjects objects, ReplicatedLocks connected) {
-      return config -> JobLock.acquire(objects.jobs(), config);
+    ExtensibleLockProvider raftLockProvider(
+        StarterObjects objects, ReplicatedLocks connected, ConfigurableApplicationContext context) {
+      CompletableFuture<Void> closing = new CompletableFuture<>();
+      context.addApplicationListener(
+          event -> {
+            if (event instanceof ContextClosedEvent && context.equals(event.getSource())) {
+              closing.complete(null);
+            }
+          });
+      return config -> JobLock.acquire(objects.jobs(), closing, config);
     }
   }
 }

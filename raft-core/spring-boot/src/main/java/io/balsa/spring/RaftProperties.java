@@ -24,7 +24,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param lockTtl how long the locks and roles of a silent process remain taken
  * @param leaderRoles the roles for which Spring Integration's leadership events are published
  */
-@ConfigurationProperties("balsa.raft")
+@ConfigurationProperties(prefix = "balsa.raft", ignoreUnknownFields = false)
 public record RaftProperties(
     @DefaultValue("") String nodeId,
     @DefaultValue Map<String, String> peers,

@@ -1,6 +1,7 @@
 package io.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryNetwork;
@@ -13,7 +14,9 @@ import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -32,6 +35,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
@@ -42,6 +46,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 @Timeout(120)
 final class LifecycleStarterTest {
   @TempDir Path directory;
+  private final Map<String, Object> properties = new HashMap<>();
   private final CompletableFuture<Void> entered = new CompletableFuture<>();
   private final CompletableFuture<Void> proceed = new CompletableFuture<>();
 
@@ -95,9 +100,10 @@ final class LifecycleStarterTest {
       var health = RaftHealth.of(node);
       proposeOn(node);
       entered.get();
-      String whileBehind = health.get().status();
+      RaftHealth whileBehind = health.get();
       proceed.complete(null);
-      assertThat(whileBehind).isEqualTo("OUT_OF_SERVICE");
+      assertThat(whileBehind.status()).isEqualTo("OUT_OF_SERVICE");
+      assertThat(whileBehind.details()).containsEntry("reason", "catching up after the start");
       await(() -> health.get().status().equals("UP"));
       node.close();
       assertThat(health.get().status()).isEqualTo("DOWN");
@@ -157,6 +163,29 @@ final class LifecycleStarterTest {
     }
   }
 
+  @Test
+  void jobStopsWaitingForAMajorityWhenTheApplicationCloses() {
+    properties.put("balsa.raft.peers.n2", "n2:1");
+    try (var context = start(event -> {})) {
+      LockProvider jobs = context.getBean(LockProvider.class);
+      var job =
+          new LockConfiguration(ClockProvider.now(), "job", Duration.ofHours(1), Duration.ZERO);
+      var waiting = CompletableFuture.supplyAsync(() -> jobs.lock(job));
+      assertThat(RaftHealth.of(context.getBean(RaftNode.class)).get().details().toString())
+          .contains("no leader");
+      context.publishEvent(new ContextClosedEvent(context));
+      assertThat(waiting.join()).isEmpty();
+    }
+  }
+
+  @Test
+  void mistypedPropertyIsRefused() {
+    properties.put("balsa.raft.stateful-set.voter", "5");
+    assertThatThrownBy(() -> start(event -> {}).close())
+        .rootCause()
+        .hasMessageContaining("stateful-set.voter");
+  }
+
   private static void proposeOn(RaftNode<?> node) {
     node.awaitLeader(Duration.ofMinutes(1));
     var unused = node.propose(Bytes.ofLong(1));
@@ -172,6 +201,7 @@ final class LifecycleStarterTest {
   private ConfigurableApplicationContext start(ApplicationListener<?> listener, Object... beans) {
     return new SpringApplicationBuilder(Application.class)
         .web(WebApplicationType.NONE)
+        .properties(properties)
         .listeners(listener)
         .initializers(
             context -> {

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.recipes.ReplicatedCounter;
+import io.balsa.raft.recipes.ReplicatedMap;
+import io.balsa.raft.recipes.ReplicatedObject;
+import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.transport.netty.NettyDialer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -27,6 +31,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.AbstractLeaderEvent;
@@ -49,6 +54,21 @@ final class LocksStarterTest {
     Service(LockRegistry registry, LockProvider jobs) {
       this.registry = registry;
       this.jobs = jobs;
+    }
+
+    @Bean
+    static ReplicatedCounter visits(ReplicatedObjects objects) {
+      return objects.addCounter("visits");
+    }
+
+    @Bean
+    static ReplicatedMap<String, Long> prices(ReplicatedObjects objects) {
+      return objects.addMap("prices", String.class, Long.class);
+    }
+
+    @Bean
+    static ReplicatedObject<JobLeases> own(ReplicatedObjects objects) {
+      return objects.add("own", JobLeases.class, new JobLeases.State());
     }
 
     @EventListener
