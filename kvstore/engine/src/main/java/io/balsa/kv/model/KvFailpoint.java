@@ -4,6 +4,7 @@ import io.balsa.raft.failpoint.Failpoint;
 
 /** The failpoints of the key-value store. */
 public enum KvFailpoint implements Failpoint {
+  STATE_AFTER_STEP("a part of a large batch is written to the store"),
   STATE_BEFORE_WRITE("commands are evaluated but not written to the store"),
   STATE_AFTER_WRITE("a batch is written to the store but not visible to readers"),
   STATE_AFTER_PUBLISH("a batch is visible to readers but not reported to watches and leases"),

@@ -1,6 +1,5 @@
 package io.balsa.kv.state;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
@@ -53,7 +52,6 @@ import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
-import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreWrites;
@@ -68,11 +66,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.zip.CRC32C;
 
 /**
- * Applies a batch of commands and collects its writes, results and notifications. Each command takes effect completely
- * or not at all. Confined to the apply thread.
+ * Applies a batch of commands and collects its writes, results and notifications. A command is refused only before
+ * its first write, because its writes may already be in the store. Confined to the apply thread.
  */
 final class CommandBatch {
   /** The multiplier of the state hash. It is odd, so that the multiplication is invertible and loses no information. */
@@ -99,9 +96,7 @@ final class CommandBatch {
   private long hash;
 
   private final SortedMap<Long, Long> stateHashes = new TreeMap<>();
-  private final CRC32C crc = new CRC32C();
 
-  /** Only updated when the current command can no longer fail, because a rollback doesn't restore this field. */
   private Alarms alarms;
 
   /** The users and roles against which the next command is authorized. */
@@ -109,10 +104,9 @@ final class CommandBatch {
 
   private final long revisionBefore;
 
-  /** Counts keys in the state before this batch. */
-  private final KeyCounter countBefore;
+  private final KeyCounter keyCounter;
 
-  private final long bytesMax;
+  private final long eventBytesMax;
   private final long hashInterval;
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
@@ -127,7 +121,6 @@ final class CommandBatch {
   /**
    * @param published the state before this batch
    * @param responseMemory the memory that may be used for the responses to clients
-   * @param limits the batch is full at half of its memory, which leaves room for a command
    */
   CommandBatch(
       BatchOverlay rows,
@@ -136,9 +129,10 @@ final class CommandBatch {
       ResultMemory responseMemory,
       StateLimits limits) {
     AppliedStateRow before = published.state();
-    this.countBefore = KeyCounter.of(published.reader(), published.rangeCache());
+    this.keyCounter =
+        new BatchKeyCounter(rows, KeyCounter.of(published.reader(), published.rangeCache()));
     this.responseMemory = responseMemory;
-    this.bytesMax = limits.batchBytes();
+    this.eventBytesMax = limits.eventBytes();
     this.hashInterval = limits.hashInterval();
     this.rows = rows;
     this.appliedBefore = before.applied();
@@ -160,9 +154,8 @@ final class CommandBatch {
         entry);
     recordHash(command.index());
     entry = command.id();
-    crc.reset();
+    rows.startCommand();
     isResponseDropped = false;
-    int notificationsBefore = notifications.size();
     try {
       KvCommand decoded = CommandCodec.decode(command.payload());
       isFromEtcd = decoded.getFromEtcd();
@@ -171,18 +164,16 @@ final class CommandBatch {
         CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.keys(rows, lease));
       }
       Message response = dispatch(decoded);
-      rows.commit(crc);
       results.add(isResponseDropped ? new KvResult.ResponseDropped() : new KvResult.Ok(response));
     } catch (KvException refusal) {
-      rows.rollBack();
-      notifications.subList(notificationsBefore, notifications.size()).clear();
+      Invariant.check(!rows.hasWritten(), "entry %s is refused after a write: %s", entry, refusal);
       results.add(new KvResult.Failed(refusal.error()));
     }
     if (isFromEtcd) {
       return;
     }
     // A rejected command also changes the hash, in the same way as a command without writes.
-    hash = (Long.rotateLeft(hash, 7) ^ crc.getValue() ^ command.index()) * HASH_FACTOR;
+    hash = (Long.rotateLeft(hash, 7) ^ rows.checksum() ^ command.index()) * HASH_FACTOR;
   }
 
   private void recordHash(long index) {
@@ -198,14 +189,14 @@ final class CommandBatch {
   }
 
   boolean isFull() {
-    return rows.bytes() + eventBytes >= bytesMax / 2;
+    return rows.isFull() || eventBytes > eventBytesMax / 2;
   }
 
   EntryId entry() {
     return entry;
   }
 
-  /** Adds the {@link AppliedStateRow} of the new state and returns all writes of the batch. */
+  /** Adds the {@link AppliedStateRow} of the new state and returns the last step of the batch. */
   StoreWrites finish(EntryId through) {
     Invariant.check(
         through.index() >= entry.index() && through.index() >= appliedBefore.index(),
@@ -216,7 +207,7 @@ final class CommandBatch {
     if (mayChangeTimeline) {
       newTimeline = Optional.of(TimelineTable.load(rows));
     }
-    rows.put(Tables.STATE, newState().encode());
+    rows.writes().put(Tables.STATE, newState().encode());
     return rows.writes();
   }
 
@@ -334,7 +325,7 @@ final class CommandBatch {
       }
     }
     for (long id : changes.getRevokedLeasesList()) {
-      if (LeaseTable.exists(rows, id) && LeaseTable.keys(rows, id).isEmpty()) {
+      if (LeaseTable.exists(rows, id) && !LeaseTable.hasKeys(rows, id)) {
         removeLease(id);
       }
     }
@@ -371,7 +362,7 @@ final class CommandBatch {
   private void promote() {
     rows.delete(Tables.STANDBY);
     alarms = alarms.withStandby(false);
-    for (LeaseRecord lease : LeaseTable.all(rows, ResultMemory.UNLIMITED, 0)) {
+    for (LeaseRecord lease : LeaseTable.all(rows)) {
       startLease(lease.id(), lease.grantedTtlSeconds());
     }
   }
@@ -379,7 +370,7 @@ final class CommandBatch {
   private Message applyKeyCommand(KvCommand command) {
     MvccReader before = MvccReader.applying(rows, revision, compacted);
     MvccWriter writer = writer();
-    TxnWriter ops = new TxnWriter(writer, this::countKeys, responseMemory);
+    TxnWriter ops = new TxnWriter(writer, keyCounter, responseMemory);
     Message response =
         switch (command.getBodyCase()) {
           case PUT -> ops.checkAndPut(command.getPut(), before);
@@ -409,14 +400,8 @@ final class CommandBatch {
     return isUnclaimed ? command.getTxn() : TxnRequest.getDefaultInstance();
   }
 
-  /** Counts the current keys of a range, including the changes of this batch. */
-  private long countKeys(ByteString key, ByteString end, ResultMemory memory) {
-    Span span = Tables.latest(key, end);
-    return countBefore.count(key, end, memory) + rows.rowsAdded(span.fromKey(), span.toKey());
-  }
-
   private MvccWriter writer() {
-    return new MvccWriter(rows, revision, compacted, bytesMax - eventBytes, stamp);
+    return new MvccWriter(rows, revision, compacted, eventBytesMax - eventBytes, stamp);
   }
 
   /** Adds the writes of this batch. */
@@ -424,7 +409,7 @@ final class CommandBatch {
     return new WriteCounts(before.puts() + puts, before.deletes() + deletes);
   }
 
-  /** Turns the changes of a command into the next revision. Called when the command can no longer fail. */
+  /** Turns the changes of a command into the next revision. */
   private void adoptChanges(MvccWriter writer) {
     if (!writer.hasChanged()) {
       return;
@@ -501,10 +486,8 @@ final class CommandBatch {
 
   /** Removes a lease and deletes its keys in key order, as one revision. */
   private void removeLease(long id) {
-    List<ByteString> keys = LeaseTable.keys(rows, id);
     MvccWriter writer = writer();
-    long deleted = writer.deleteAll(keys, null);
-    Invariant.check(deleted == keys.size(), "lease %x has keys that don't exist", id);
+    writer.deleteAttached(id);
     LeaseTable.remove(rows, id);
     adoptChanges(writer);
     notifications.add(listener -> listener.onLeaseRevoked(id));
@@ -513,18 +496,15 @@ final class CommandBatch {
   private Message checkpoint(LeaseDeadlines request) {
     if (request.getTerm() == entry.term()) {
       LeaseTable.advanceClock(rows, request.getClockMillis());
-      rows.commit(crc);
     }
     for (SeenLease seen : request.getLeasesList()) {
       LeaseRecord lease = findUnchanged(seen, request.getTerm()).orElse(null);
       if (lease != null) {
         long deadline = seen.getDeadlineMillis();
-        LeaseTable.store(
-            rows,
-            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex()));
+        LeaseRecord updated =
+            new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), deadline, lease.grantIndex());
         // The state hash omits the TTL, which each member of etcd has raised to its own minimum.
-        rows.commit(new CRC32C());
-        crc.update(seen.toByteArray());
+        rows.writeAs(seen.toByteArray(), () -> LeaseTable.store(rows, updated));
       }
     }
     return emptyResponse();
@@ -573,12 +553,10 @@ final class CommandBatch {
   private Message applyAuthChange(KvCommand command) {
     AuthState newState = AuthCommands.of(command, auth);
     if (newState != auth) {
-      AuthTable.store(rows, auth, newState);
-      auth = newState;
       // The state hash covers only the auth revision and the settings, because the rows can differ
       // between converted members: each member of etcd 3.4 chooses its own salt for a password.
-      rows.commit(new CRC32C());
-      crc.update(auth.settings().toByteArray());
+      rows.writeAs(newState.settings().toByteArray(), () -> AuthTable.store(rows, auth, newState));
+      auth = newState;
     }
     return emptyResponse();
   }

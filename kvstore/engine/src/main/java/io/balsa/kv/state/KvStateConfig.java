@@ -77,6 +77,25 @@ public record KvStateConfig(
     return with(compaction, bytes, keysPerSegment);
   }
 
+  public KvStateConfig withBatchBytes(long bytes) {
+    StateLimits changed =
+        new StateLimits(
+            bytes,
+            limits.responseBytes(),
+            limits.versionSlots(),
+            limits.valueCacheBytes(),
+            limits.hashInterval());
+    return new KvStateConfig(
+        compaction,
+        memtableBytes,
+        blockCacheBytes,
+        rangeCacheBytes,
+        segmentKeys,
+        changed,
+        openFilesMax,
+        stores);
+  }
+
   private KvStateConfig with(CompactionConfig steps, long rangeBytes, int keys) {
     return new KvStateConfig(
         steps, memtableBytes, blockCacheBytes, rangeBytes, keys, limits, openFilesMax, stores);

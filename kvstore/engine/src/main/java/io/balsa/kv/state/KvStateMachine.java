@@ -21,11 +21,10 @@ import io.balsa.kv.state.rows.Alarms;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.Tables;
-import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
+import io.balsa.kv.state.rows.UndoLog;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedReader;
-import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.kv.state.store.StoreSnapshot;
@@ -77,6 +76,9 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
 
   /** Replaced by the apply thread when a snapshot is restored. */
   private RangeCache rangeCache;
+
+  /** Replaced by the apply thread when a snapshot is restored. */
+  private UndoLog undoLog;
 
   private final ApplyListeners listeners = new ApplyListeners();
 
@@ -133,6 +135,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   private void publishStored() {
+    undoLog = UndoLog.open(store, config.limits().stepBytes());
     StoreSnapshot snapshot = store.snapshot();
     try {
       alarms = AlarmTable.all(snapshot);
@@ -333,7 +336,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   }
 
   /**
-   * Applies the commands in batches of bounded size. Each batch becomes visible as a whole.
+   * Applies the commands in batches. Each batch is written in steps of bounded size, and becomes visible as a whole.
    *
    * @throws StorageException.Retryable if the disk is full. The commands without a result haven't been applied
    */
@@ -341,24 +344,26 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
     hooks.applies().onApplying(commands);
     long start = hooks.nanoClock().getAsLong();
-    applyInBatches(commands, through, results::add);
+    applyInBatches(commands, through, results::add, () -> {});
     hooks.applies().onApplied(commands, through, hooks.nanoClock().getAsLong() - start);
   }
 
   public List<KvResult> applyAll(List<Entry> commands, EntryId through) {
     List<KvResult> results = new ArrayList<>(commands.size());
-    applyInBatches(commands, through, results::add);
+    applyInBatches(commands, through, results::add, () -> {});
     return results;
   }
 
-  private void applyInBatches(List<Entry> commands, EntryId through, Consumer<KvResult> results) {
+  private void applyInBatches(
+      List<Entry> commands, EntryId through, Consumer<KvResult> results, Runnable onProgress) {
+    undoLog.recover(onProgress);
     ResultMemory memory = hooks.responseMemory().get();
     List<Entry> remaining = commands;
     do {
       List<Entry> next = remaining;
       CommandBatch batch;
       synchronized (unpublishedWrite) {
-        batch = publisher.read(now -> applyBatch(now, next, through, memory));
+        batch = publisher.read(now -> applyBatch(now, next, through, memory, onProgress));
         publish(store.snapshot(), batch.newState(), batch.auth());
       }
       stateHashes.add(batch.stateHashes());
@@ -369,37 +374,33 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       batch.newTimeline().ifPresent(row -> timeline = row);
       batch.results().forEach(results);
       remaining = next.subList(batch.results().size(), next.size());
+      undoLog.recover(onProgress);
     } while (!remaining.isEmpty());
   }
 
   /** Applies commands to the published state until the batch is full, and writes the changes to the store. */
   private CommandBatch applyBatch(
-      PublishedState now, List<Entry> commands, EntryId through, ResultMemory memory) {
-    CommandBatch batch =
-        new CommandBatch(
-            new BatchOverlay(now.snapshot(), versionCache), now, alarms, memory, config.limits());
-    int applied = 0;
-    while (applied < commands.size() && !batch.isFull()) {
-      batch.apply(commands.get(applied++));
-    }
-    StoreWrites writes = batch.finish(applied == commands.size() ? through : batch.entry());
-    Failpoints.at(KvFailpoint.STATE_BEFORE_WRITE);
-    try {
-      long start = hooks.nanoClock().getAsLong();
-      store.write(writes);
-      hooks.storeWrites().accept(hooks.nanoClock().getAsLong() - start);
+      PublishedState now,
+      List<Entry> commands,
+      EntryId through,
+      ResultMemory memory,
+      Runnable onProgress) {
+    BatchWriter writer = new BatchWriter(store, undoLog, now, hooks, onProgress);
+    try (BatchOverlay rows =
+        new BatchOverlay(now.snapshot(), versionCache, config.limits().stepBytes(), writer)) {
+      CommandBatch batch = new CommandBatch(rows, now, alarms, memory, config.limits());
+      int applied = 0;
+      while (applied < commands.size() && !batch.isFull()) {
+        batch.apply(commands.get(applied++));
+      }
+      StoreWrites lastStep = batch.finish(applied == commands.size() ? through : batch.entry());
+      writer.commit(lastStep, batch.newState().revision());
+      return batch;
     } catch (StorageException.Retryable e) {
       // The cache already contains the versions of this batch.
       versionCache = config.limits().newVersionCache();
       throw e;
     }
-    Failpoints.at(KvFailpoint.STATE_AFTER_WRITE);
-    Span latest = Tables.allLatest();
-    rangeCache.onWritten(
-        writes.between(latest.fromKey(), latest.toKey(), Direction.UP),
-        now.state().revision(),
-        batch.newState().revision());
-    return batch;
   }
 
   private void notifyListeners(CommandBatch batch) {

@@ -10,6 +10,7 @@ import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.rows.TimelineTable;
+import io.balsa.kv.state.rows.UndoLog;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.OrderedStore;
@@ -78,13 +79,7 @@ public final class StateFiles {
   }
 
   private static long count(OrderedReader rows, Span span) {
-    long count = 0;
-    try (StoreCursor cursor = rows.cursor(span.fromKey(), span.toKey(), Direction.UP)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
+    return rows.count(span.fromKey(), span.toKey());
   }
 
   /**
@@ -109,6 +104,8 @@ public final class StateFiles {
    */
   public static long startNewCluster(Path dir, KvStateConfig config, NewCluster newCluster) {
     try (OrderedStore store = config.openStore(dir)) {
+      // A backup may contain a partly written batch.
+      UndoLog unused = UndoLog.open(store, config.limits().stepBytes());
       StoreWrites writes = new StoreWrites();
       long revision;
       try (StoreSnapshot rows = store.snapshot()) {

@@ -17,11 +17,11 @@ import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.model.EntryId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.CRC32C;
 
 /**
  * Creates a state directory from the data of another store. The state is incomplete until {@link #finish} returns. Not
@@ -35,20 +35,17 @@ public final class StateImporter implements AutoCloseable {
   private static final long BATCH_BYTES = 512 << 10;
 
   private final OrderedStore store;
-  private final VersionCache versions;
+  private final StoreSnapshot empty;
 
-  /** The checksum of all rows so far. It is the same for every import of the same data. */
-  private final CRC32C checksum = new CRC32C();
+  /** Its checksum is the same for every import of the same data. */
+  private final BatchOverlay rows;
 
-  private StoreSnapshot written;
-  private BatchOverlay rows;
   private Optional<EntryId> continued = Optional.empty();
 
   private StateImporter(OrderedStore store, VersionCache versions) {
     this.store = store;
-    this.versions = versions;
-    this.written = store.snapshot();
-    this.rows = new BatchOverlay(written, versions);
+    this.empty = store.snapshot();
+    this.rows = new BatchOverlay(empty, versions, BATCH_BYTES, this::writeStep);
   }
 
   /** Creates an empty state in a directory that doesn't contain one yet. */
@@ -63,18 +60,15 @@ public final class StateImporter implements AutoCloseable {
   public void continueAfter(EntryId applied, List<Alarm> alarms) {
     continued = Optional.of(applied);
     alarms.forEach(alarm -> AlarmTable.store(rows, alarm));
-    commit();
   }
 
   public void addLease(LeaseRecord lease) {
     LeaseTable.store(rows, lease);
-    commit();
   }
 
   /** Sets the users and roles. */
   public void setAuth(AuthState auth) {
     AuthTable.store(rows, AuthState.INITIAL, auth);
-    commit();
   }
 
   /**
@@ -85,18 +79,12 @@ public final class StateImporter implements AutoCloseable {
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
     new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE)
         .replay(position.sub(), isDelete, event);
-    commit();
   }
 
-  private void commit() {
-    rows.commit(checksum);
-    if (rows.bytes() >= BATCH_BYTES) {
-      store.write(rows.writes());
-      StoreSnapshot newer = store.snapshot();
-      written.close();
-      written = newer;
-      rows = new BatchOverlay(written, versions);
-    }
+  /** Needs no undo log, because an interrupted import starts again with an empty state. */
+  private StoreSnapshot writeStep(StoreWrites step, long revision) {
+    store.write(step);
+    return store.snapshot();
   }
 
   /**
@@ -107,7 +95,7 @@ public final class StateImporter implements AutoCloseable {
    * @param removedBefore the revision before which compacted history has been removed; -1 for none
    */
   public void finish(long revision, long compacted, long removedBefore) {
-    long hash = continued.isPresent() ? 0 : checksum.getValue();
+    long hash = continued.isPresent() ? 0 : rows.checksum();
     AppliedStateRow state =
         new AppliedStateRow(continued.orElse(EntryId.ZERO), revision, compacted, hash);
     rows.put(Tables.STATE, state.encode());
@@ -121,7 +109,8 @@ public final class StateImporter implements AutoCloseable {
   @Override
   public void close() {
     try {
-      written.close();
+      rows.close();
+      empty.close();
     } finally {
       store.close();
     }

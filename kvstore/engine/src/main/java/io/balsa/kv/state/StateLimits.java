@@ -20,6 +20,9 @@ public record StateLimits(
     long hashInterval) {
   private static final long HASH_INTERVAL = 1_000;
 
+  /** Larger steps would survive collections of the young generation. */
+  private static final long STEP_BYTES_MAX = 2 << 20;
+
   static StateLimits of(MemoryPlan memory) {
     return new StateLimits(
         memory.bytes(Part.APPLY_BATCH),
@@ -27,6 +30,15 @@ public record StateLimits(
         VersionCache.slotsFor(memory.bytes(Part.VERSION_CACHE)),
         memory.valueCacheBytes(),
         HASH_INTERVAL);
+  }
+
+  /** The memory for the writes of one step. The events of a batch get the rest. */
+  long stepBytes() {
+    return Math.min(STEP_BYTES_MAX, batchBytes / 2);
+  }
+
+  long eventBytes() {
+    return batchBytes - stepBytes();
   }
 
   VersionCache newVersionCache() {

@@ -1,58 +1,48 @@
 package io.balsa.kv.state;
 
-import static io.balsa.kv.state.KvFixture.bytes;
+import static io.balsa.kv.state.KvFixture.deleteOp;
+import static io.balsa.kv.state.KvFixture.putOp;
 import static io.balsa.kv.state.KvFixture.putRequest;
+import static io.balsa.kv.state.KvFixture.txnOp;
+import static io.balsa.kv.state.KvFixture.txnRequest;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.model.ResultMemory;
-import io.balsa.kv.model.Stamp;
-import io.balsa.kv.state.mvcc.MvccReader;
-import io.balsa.kv.state.mvcc.MvccWriter;
-import io.balsa.kv.state.rows.BatchOverlay;
-import io.balsa.kv.state.store.HeapStore;
-import io.balsa.kv.state.store.StoreSnapshot;
-import io.balsa.kv.state.txn.TxnWriter;
-import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Test;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.command.KvCommand;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A command that is refused after its first changes leaves nothing behind. */
+/** A transaction whose own operations make a later one invalid is refused before its first write. */
 final class RefusedCommandTest {
+  private static final RequestOp KEEP_VALUE =
+      RequestOp.newBuilder().setRequestPut(putRequest("b", "").setIgnoreValue(true)).build();
 
-  @Test
-  void rollBackRevertsOnlyTheCurrentCommand() {
-    try (HeapStore store = new HeapStore();
-        StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows =
-          new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
-      new MvccWriter(rows, 1, -1, 1 << 20, Stamp.NONE).put(bytes("a"), bytes("kept"), 0);
-      rows.commit(new CRC32C());
+  @ParameterizedTest
+  @CsvSource({"b,''", "a,c", "a,*"})
+  void ignoreValueAfterDeletionLeavesNothingBehind(String key, String end) {
+    try (KvFixture kv = new KvFixture()) {
+      kv.put("b", "kept");
+      RequestOp delete = txnOp(txnRequest(deleteOp(key, end.replace('*', '\0'))));
 
-      MvccWriter refused = new MvccWriter(rows, 2, -1, 1 << 20, Stamp.NONE);
-      refused.put(bytes("b"), bytes("1"), 0);
-      refused.deleteRange(bytes("a"), bytes(""), null);
-      assertThat(refused.reader().latest(bytes("a"))).isNull();
-      rows.rollBack();
+      KvError error =
+          kv.refused(
+              KvCommand.newBuilder().setTxn(txnRequest(putOp("0", "1"), delete, KEEP_VALUE)));
 
-      MvccReader after = new MvccWriter(rows, 2, -1, 1 << 20, Stamp.NONE).reader();
-      assertThat(after.latest(bytes("a"))).isNotNull();
-      assertThat(after.latest(bytes("b"))).isNull();
+      assertThat(error).isEqualTo(KvError.KEY_NOT_FOUND);
+      assertThat(kv.history(1)).containsExactly("2 put b=kept");
     }
   }
 
-  @Test
-  void ignoreValueNeedsAnExistingKey() {
-    try (HeapStore store = new HeapStore();
-        StoreSnapshot snapshot = store.snapshot()) {
-      BatchOverlay rows =
-          new BatchOverlay(snapshot, KvStateConfig.DEFAULT.limits().newVersionCache());
-      MvccWriter writer = new MvccWriter(rows, 1, -1, 1 << 20, Stamp.NONE);
-      assertThatThrownBy(
-              () ->
-                  new TxnWriter(writer, (key, end, memory) -> 0, ResultMemory.UNLIMITED)
-                      .put(putRequest("a", "").setIgnoreValue(true).build()))
-          .hasMessage(KvError.KEY_NOT_FOUND.text());
+  @ParameterizedTest
+  @CsvSource({"a,''", "a,b", "c,a", "c,*"})
+  void ignoreValueAfterDeletionOfOtherKeysSucceeds(String key, String end) {
+    try (KvFixture kv = new KvFixture()) {
+      kv.put("b", "kept");
+
+      kv.txn(deleteOp(key, end.replace('*', '\0')), KEEP_VALUE);
+
+      assertThat(kv.get("b", 0).getVersion()).isEqualTo(2);
     }
   }
 }

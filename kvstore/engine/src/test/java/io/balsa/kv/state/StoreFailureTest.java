@@ -82,7 +82,7 @@ final class StoreFailureTest {
       AtomicInteger writes = new AtomicInteger();
       store.beforeWrite =
           batch -> {
-            if (writes.incrementAndGet() == 2) {
+            if (machine.lastApplied().index() > 0 && writes.incrementAndGet() == 2) {
               throw new StorageException.Retryable("injected failure");
             }
           };
@@ -132,10 +132,18 @@ final class StoreFailureTest {
   }
 
   /** A heap store whose writes fail if a hook throws an exception. */
-  private static final class FailingStore implements OrderedStore {
-    private final HeapStore rows = new HeapStore();
-    private volatile Consumer<StoreWrites> beforeWrite = writes -> {};
+  static final class FailingStore implements OrderedStore {
+    final HeapStore rows;
+    volatile Consumer<StoreWrites> beforeWrite = writes -> {};
     private volatile boolean snapshotFails;
+
+    FailingStore() {
+      this(new HeapStore());
+    }
+
+    FailingStore(HeapStore rows) {
+      this.rows = rows;
+    }
 
     @Override
     public StoreSnapshot snapshot() {

@@ -3,7 +3,6 @@ package io.balsa.kv.state.auth;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.KvCommand;
-import java.util.List;
 import java.util.function.LongFunction;
 
 /**
@@ -20,11 +19,11 @@ public final class CommandAuthorizer {
    * @throws io.balsa.kv.api.KvException if the caller isn't authenticated or lacks a permission
    */
   public static void check(
-      KvCommand command, AuthState auth, LongFunction<List<ByteString>> leaseKeys) {
+      KvCommand command, AuthState auth, LongFunction<Iterable<ByteString>> leaseKeys) {
     if (command.getFromEtcd()) {
       if (command.hasLeaseGrant()
           || (command.hasLeaseRevoke()
-              && leaseKeys.apply(command.getLeaseRevoke().getID()).isEmpty())) {
+              && !leaseKeys.apply(command.getLeaseRevoke().getID()).iterator().hasNext())) {
         return; // etcd checks the caller only for each key.
       }
       requireCurrentRevision(command, auth);

@@ -123,14 +123,14 @@ public final class Permissions {
     require(isRoot || writableKeys.covers(key, end));
   }
 
-  public void readKeys(List<ByteString> keys) {
+  public void readKeys(Iterable<ByteString> keys) {
     if (!isRoot) {
       keys.forEach(key -> read(key, ByteString.EMPTY));
     }
   }
 
   /** Checks write access to each key, for example to the keys that revoking a lease deletes. */
-  public void writeKeys(List<ByteString> keys) {
+  public void writeKeys(Iterable<ByteString> keys) {
     if (!isRoot) {
       keys.forEach(key -> write(key, ByteString.EMPTY));
     }
@@ -144,7 +144,7 @@ public final class Permissions {
    * Checks a put. As in etcd, a put that attaches a key to a lease requires write access to all keys that are already
    * attached to the lease. Otherwise, a user could attach keys to a lease without being allowed to revoke that lease.
    */
-  public void put(PutRequest request, LongFunction<List<ByteString>> leaseKeys) {
+  public void put(PutRequest request, LongFunction<Iterable<ByteString>> leaseKeys) {
     if (isRoot) {
       return;
     }
@@ -165,7 +165,7 @@ public final class Permissions {
   }
 
   /** Checks the compares and both branches of a transaction, because it isn't known yet which branch will run. */
-  public void txn(TxnRequest request, LongFunction<List<ByteString>> leaseKeys) {
+  public void txn(TxnRequest request, LongFunction<Iterable<ByteString>> leaseKeys) {
     if (isRoot) {
       return;
     }
@@ -176,7 +176,7 @@ public final class Permissions {
     ops(request.getFailureList(), leaseKeys);
   }
 
-  private void ops(List<RequestOp> ops, LongFunction<List<ByteString>> leaseKeys) {
+  private void ops(List<RequestOp> ops, LongFunction<Iterable<ByteString>> leaseKeys) {
     for (RequestOp op : ops) {
       switch (op.getRequestCase()) {
         case REQUEST_RANGE -> range(op.getRequestRange());

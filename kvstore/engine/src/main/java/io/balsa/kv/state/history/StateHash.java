@@ -1,6 +1,7 @@
 package io.balsa.kv.state.history;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.mvcc.VersionCursor;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
@@ -34,14 +35,16 @@ public final class StateHash {
   private static final byte[] AFTER_LAST_KEY = {(byte) 0xff};
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
+  private final MvccReader reader;
   private final OrderedReader rows;
   private final long compacted;
-  private final int positionsMax;
+  private final int filterBits;
 
-  StateHash(OrderedReader rows, long compacted, int positionsMax) {
-    this.rows = rows;
+  StateHash(MvccReader reader, long compacted, int filterBits) {
+    this.reader = reader;
+    this.rows = reader.rows();
     this.compacted = compacted;
-    this.positionsMax = positionsMax;
+    this.filterBits = filterBits;
   }
 
   /**
@@ -55,7 +58,7 @@ public final class StateHash {
     long compacted = now.state().compacted();
     boolean isEmpty = through > 0 && compacted > 0 && !hasKeys(now, through);
     long referenceRevision = isEmpty ? compacted : through;
-    return new StateHash(now.snapshot(), compacted, SupersededVersions.POSITIONS_MAX)
+    return new StateHash(now.reader(), compacted, SupersededVersions.FILTER_BITS)
         .compute(through, referenceRevision);
   }
 
@@ -68,7 +71,7 @@ public final class StateHash {
   static HashKv beforeCompaction(PublishedState now, long previous) {
     // Here, etcd has no exception for a revision without keys.
     long through = now.state().compacted();
-    return new StateHash(now.snapshot(), previous, SupersededVersions.POSITIONS_MAX)
+    return new StateHash(now.reader(), previous, SupersededVersions.FILTER_BITS)
         .compute(through, through);
   }
 
@@ -92,48 +95,39 @@ public final class StateHash {
   /** @param referenceRevision versions through the compacted revision are skipped if they don't exist at this revision */
   HashKv compute(long through, long referenceRevision) {
     KeyBucketChecksum checksum = new KeyBucketChecksum();
-    long from = 1;
-    while (from <= through) {
-      SupersededVersions superseded = supersededFrom(from, referenceRevision);
-      long end = superseded.toRevision() > compacted ? through + 1 : superseded.toRevision();
-      add(from, end, superseded, checksum);
-      from = end;
+    if (through > 0) {
+      add(through, supersededAt(referenceRevision), checksum);
     }
     return new HashKv(checksum.value(), through, compacted);
   }
 
-  private SupersededVersions supersededFrom(long fromRevision, long referenceRevision) {
-    SupersededVersions superseded =
-        new SupersededVersions(fromRevision, Math.max(0, compacted) + 1, positionsMax);
-    if (fromRevision > compacted) {
+  private SupersededVersions supersededAt(long referenceRevision) {
+    SupersededVersions superseded = new SupersededVersions(reader, referenceRevision, filterBits);
+    if (compacted < 1) {
       return superseded;
     }
     Span events = Tables.log(Math.max(1, Compactor.removedBefore(rows)), 0, referenceRevision);
     try (StoreCursor cursor = rows.uncachedCursor(events.fromKey(), events.toKey())) {
       while (cursor.next()) {
         failIfInterrupted();
-        superseded.add(EventRow.prevIn(cursor.valuePrefix(EventRow.PREV_END)));
+        HistoryPosition prev = EventRow.prevIn(cursor.valuePrefix(EventRow.PREV_END));
+        if (prev.revision() <= compacted) {
+          superseded.add(prev);
+        }
       }
     }
     return superseded;
   }
 
-  private void add(
-      long fromRevision,
-      long toRevision,
-      SupersededVersions superseded,
-      KeyBucketChecksum checksum) {
-    Span events = Tables.log(fromRevision, 0, toRevision - 1);
+  private void add(long through, SupersededVersions superseded, KeyBucketChecksum checksum) {
+    Span events = Tables.log(1, 0, through);
     try (StoreCursor cursor = rows.uncachedCursor(events.fromKey(), events.toKey())) {
       while (cursor.next()) {
         failIfInterrupted();
         HistoryPosition position = Tables.logPosition(cursor.key());
         boolean isCompacted = position.revision() <= compacted;
-        if (isCompacted && superseded.contains(position)) {
-          continue;
-        }
         EventRow event = EventRow.decode(cursor.value());
-        if (!isCompacted || !event.isDelete()) {
+        if (!isCompacted || !(event.isDelete() || superseded.contains(position, event.key()))) {
           checksum.add(position, event);
         }
       }

@@ -3,6 +3,7 @@ package io.balsa.kv.state.history;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.UndoLog;
 import io.balsa.kv.state.rows.VersionCache;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.NodeStoppedException;
@@ -21,12 +22,13 @@ public final class StatePublisher {
 
   /**
    * Replaces the published snapshot with a newer snapshot of the same state, so that the store can free removed
-   * history. Has no effect if a new batch has been written, because publishing that batch replaces the snapshot anyway.
+   * history. Has no effect if a new batch is being written, because publishing that batch replaces the snapshot anyway.
    */
   public synchronized void refresh(Supplier<StoreSnapshot> newer) {
     PublishedState published = requireOpen(current);
     StoreSnapshot snapshot = newer.get();
-    if (AppliedStateRow.decode(snapshot.get(Tables.STATE)).equals(published.state())) {
+    if (!UndoLog.isUnfinished(snapshot)
+        && AppliedStateRow.decode(snapshot.get(Tables.STATE)).equals(published.state())) {
       replace(
           new PublishedState(
               snapshot,

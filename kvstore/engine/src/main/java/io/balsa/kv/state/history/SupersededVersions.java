@@ -1,68 +1,44 @@
 package io.balsa.kv.state.history;
 
+import com.google.protobuf.ByteString;
+import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.rows.HistoryPosition;
-import java.util.Iterator;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.BitSet;
 
 /**
- * The positions of superseded versions in a window of the history. If there are too many to keep in memory, the window
- * ends earlier, and the caller continues with a second window. Not thread-safe.
+ * Decides which versions no longer exist at a revision, in constant memory. A Bloom filter of the superseded positions
+ * saves the look-up for most of the other versions. Not thread-safe.
  */
 final class SupersededVersions {
-  /** About 80 bytes each. */
-  static final int POSITIONS_MAX = 1 << 18;
+  /** 512 KiB. */
+  static final int FILTER_BITS = 1 << 22;
 
-  private final TreeSet<HistoryPosition> positions = new TreeSet<>();
-  private final int positionsMax;
-  private final long fromRevision;
-  private long toRevision;
+  /** Odd, and above the usual limit for the operations of a transaction, so that neighbours don't collide. */
+  private static final int REVISION_FACTOR = 131;
 
-  private @Nullable Iterator<HistoryPosition> unread;
-  private @Nullable HistoryPosition next;
+  private final BitSet filter = new BitSet();
+  private final int filterBits;
+  private final MvccReader reader;
+  private final long revision;
 
-  /** Creates an empty window from {@code fromRevision} (inclusive) to {@code toRevision} (exclusive). */
-  SupersededVersions(long fromRevision, long toRevision, int positionsMax) {
-    this.fromRevision = fromRevision;
-    this.toRevision = toRevision;
-    this.positionsMax = positionsMax;
+  SupersededVersions(MvccReader reader, long revision, int filterBits) {
+    this.reader = reader;
+    this.revision = revision;
+    this.filterBits = filterBits;
   }
 
-  /** The exclusive end of the window, which decreases while positions are added. */
-  long toRevision() {
-    return toRevision;
-  }
-
-  /** Adds a position, which has no effect if it is outside the window. */
   void add(HistoryPosition position) {
-    if (position.revision() < fromRevision || position.revision() >= toRevision) {
-      return;
-    }
-    positions.add(position);
-    // A single revision always fits: a transaction contains a limited number of puts.
-    if (positions.size() > positionsMax
-        && positions.first().revision() < positions.last().revision()) {
-      toRevision = positions.last().revision();
-      positions.tailSet(new HistoryPosition(toRevision, 0)).clear();
-    }
+    filter.set(bit(position));
   }
 
-  /**
-   * Returns whether the version was superseded. The positions must be passed in ascending order, after the last call of
-   * {@link #add}.
-   */
-  boolean contains(HistoryPosition position) {
-    if (unread == null) {
-      unread = positions.iterator();
-      advance(unread);
-    }
-    while (next != null && next.compareTo(position) < 0) {
-      advance(unread);
-    }
-    return position.equals(next);
+  /** Returns whether the version of a key was superseded. All superseded versions must have been added. */
+  boolean contains(HistoryPosition position, ByteString key) {
+    return filter.get(bit(position))
+        && !key.isEmpty()
+        && !position.equals(reader.positionAt(revision, key));
   }
 
-  private void advance(Iterator<HistoryPosition> from) {
-    next = from.hasNext() ? from.next() : null;
+  private int bit(HistoryPosition position) {
+    return Math.floorMod(position.revision() * REVISION_FACTOR + position.sub(), filterBits);
   }
 }

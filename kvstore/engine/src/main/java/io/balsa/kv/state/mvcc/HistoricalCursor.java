@@ -117,7 +117,7 @@ final class HistoricalCursor implements VersionCursor {
     return current().withoutValue(key()).build();
   }
 
-  private VersionRow current() {
+  VersionRow current() {
     if (version == null) {
       throw new IllegalStateException("the cursor is not on a key");
     }

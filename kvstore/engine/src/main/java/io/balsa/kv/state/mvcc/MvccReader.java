@@ -5,6 +5,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.EventRow;
+import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
@@ -109,6 +110,20 @@ public record MvccReader(
       }
     }
     return new HistoricalCursor(this, key, end, atRevision);
+  }
+
+  /** Returns the position of a key's version at a revision; {@link HistoryPosition#NONE} if the key didn't exist. */
+  public HistoryPosition positionAt(long atRevision, ByteString key) {
+    VersionRow newest = latest(key);
+    if (newest != null && newest.position().revision() <= atRevision) {
+      return newest.position();
+    }
+    if (isLatest(atRevision)) {
+      return HistoryPosition.NONE;
+    }
+    try (HistoricalCursor cursor = new HistoricalCursor(this, key, ByteString.EMPTY, atRevision)) {
+      return cursor.next() ? cursor.current().position() : HistoryPosition.NONE;
+    }
   }
 
   /**

@@ -8,18 +8,19 @@ import io.balsa.kv.state.rows.BatchOverlay;
 import io.balsa.kv.state.rows.EventRow;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.PagedRows;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.VersionRow;
-import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.raft.invariant.Invariant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the changes that together form one revision, such as those of a transaction. The changes are numbered in the
- * order in which they are made, and are discarded if the command fails. Confined to the apply thread.
+ * order in which they are made. Confined to the apply thread.
  */
 public final class MvccWriter {
   /** The approximate heap size of an event without its keys and values. */
@@ -110,13 +111,16 @@ public final class MvccWriter {
   private @Nullable VersionRow put(
       ByteString key, ByteString value, VersionRow written, @Nullable VersionRow prev) {
     puts++;
+    EventRow event =
+        append(
+            EventRow.put(
+                key, prev == null ? HistoryPosition.NONE : prev.position(), written, value),
+            prev);
     byte[] row = Tables.latest(key);
     rows.put(row, written.encode());
     VersionRow replaced = withValue(prev, rows.versionCache().onPut(row, written, value));
     LeaseTable.move(rows, key, prev == null ? 0 : prev.lease(), written.lease());
-    append(
-        EventRow.put(key, prev == null ? HistoryPosition.NONE : prev.position(), written, value),
-        replaced);
+    addEvent(event, replaced);
     return replaced;
   }
 
@@ -135,7 +139,7 @@ public final class MvccWriter {
     changes = sub;
     ByteString key = event.getKey();
     if (key.isEmpty()) {
-      append(EventRow.revisionOnly(), null);
+      addEvent(append(EventRow.revisionOnly(), null), null);
       return;
     }
     boolean isNew = !isDelete && event.getVersion() == 1;
@@ -151,54 +155,56 @@ public final class MvccWriter {
     } else if (prev != null) {
       delete(key, prev);
     } else {
-      append(EventRow.delete(key, HistoryPosition.NONE), null);
+      addEvent(append(EventRow.delete(key, HistoryPosition.NONE), null), null);
     }
   }
 
-  /** Deletes a range in key order, passes the deleted keys to {@code deletedKvs}, and returns their number. */
-  public long deleteRange(ByteString key, ByteString end, @Nullable Consumer<KeyValue> deletedKvs) {
+  /** Deletes a range in key order, passes each key with its last version to {@code onDeleted}, and returns their number. */
+  public long deleteRange(
+      ByteString key, ByteString end, BiConsumer<ByteString, VersionRow> onDeleted) {
+    int deletesBefore = deletes;
     if (end.isEmpty()) {
-      return deleteAll(List.of(key), deletedKvs);
-    }
-    List<ByteString> keys = new ArrayList<>();
-    try (VersionCursor cursor = reader().latest(key, end, Direction.UP)) {
-      while (cursor.next()) {
-        keys.add(cursor.key());
-      }
-    }
-    return deleteAll(keys, deletedKvs);
-  }
-
-  /** Deletes keys in the given order and skips those that don't exist. Otherwise like {@link #deleteRange}. */
-  public long deleteAll(List<ByteString> keys, @Nullable Consumer<KeyValue> deletedKvs) {
-    long deleted = 0;
-    for (ByteString key : keys) {
       VersionRow prev = reader().latest(key);
       if (prev != null) {
-        if (deletedKvs != null) {
-          deletedKvs.accept(reader().keyValue(key, prev));
-        }
-        delete(key, prev);
-        deleted++;
+        onDeleted.accept(key, delete(key, prev));
+      }
+    } else {
+      for (var row : PagedRows.of(rows, Tables.latest(key, end), Map::entry)) {
+        ByteString next = Tables.latestKey(row.getKey());
+        onDeleted.accept(next, delete(next, VersionRow.decode(row.getValue())));
       }
     }
-    return deleted;
+    return deletes - deletesBefore;
   }
 
-  private void delete(ByteString key, VersionRow prev) {
+  /** Deletes the keys of a lease in key order. */
+  public void deleteAttached(long lease) {
+    for (ByteString key : LeaseTable.keys(rows, lease)) {
+      long deleted = deleteRange(key, ByteString.EMPTY, (same, prev) -> {});
+      Invariant.check(deleted == 1, "lease %x has a key that doesn't exist", lease);
+    }
+  }
+
+  /** Returns the deleted version, with its value if that was cached. */
+  private VersionRow delete(ByteString key, VersionRow prev) {
     deletes++;
+    HistoryPosition position = nextPosition();
+    EventRow event = append(EventRow.delete(key, prev.position()), prev);
     byte[] row = Tables.latest(key);
     rows.delete(row);
-    ByteString cached = rows.versionCache().onDelete(row, nextPosition());
+    ByteString cached = rows.versionCache().onDelete(row, position);
+    VersionRow deleted = cached == null ? prev : prev.withValue(cached);
     LeaseTable.move(rows, key, prev.lease(), 0);
-    append(EventRow.delete(key, prev.position()), withValue(prev, cached));
+    addEvent(event, deleted);
+    return deleted;
   }
 
   private HistoryPosition nextPosition() {
     return new HistoryPosition(newRevision, changes);
   }
 
-  private void append(EventRow event, @Nullable VersionRow prev) {
+  /** Adds an event to the history. Must precede the change of its key, which the undo log reverts by this event. */
+  private EventRow append(EventRow event, @Nullable VersionRow prev) {
     HistoryPosition position = nextPosition();
     changes++;
     EventRow stored = rows.putEvent(position, event, stamp);
@@ -207,9 +213,7 @@ public final class MvccWriter {
           Tables.index(event.key(), position.revision(), position.sub()),
           prev.withoutInlineValue().encode());
     }
-    if (fitsInMemory()) {
-      addEvent(stored, prev);
-    }
+    return stored;
   }
 
   /**
@@ -217,6 +221,9 @@ public final class MvccWriter {
    * needs it. If this revision changes the key a second time, however, {@code prev_kv} is always read.
    */
   private void addEvent(EventRow event, @Nullable VersionRow prev) {
+    if (!fitsInMemory()) {
+      return;
+    }
     eventBytes += EVENT_OVERHEAD_BYTES + event.key().size() + event.value().size();
     KeyValue prevKv = null;
     HistoryPosition omitted = HistoryPosition.NONE;

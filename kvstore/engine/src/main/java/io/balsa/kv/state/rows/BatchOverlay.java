@@ -3,11 +3,10 @@ package io.balsa.kv.state.rows;
 import io.balsa.kv.model.Stamp;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.zip.CRC32C;
@@ -15,28 +14,49 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of a store snapshot with the writes of the current batch on top, so that each command sees the changes of
- * the commands before it. The writes of a failed command can be rolled back. Confined to one thread.
+ * the commands before it. When the writes fill a step, they move to the store, so a batch of any size needs bounded
+ * memory. Confined to one thread.
  */
-public final class BatchOverlay implements OrderedReader {
-  private final OrderedReader base;
+public final class BatchOverlay implements OrderedReader, AutoCloseable {
+
+  /** Receives the writes that don't fit into memory. */
+  public interface Steps {
+    /**
+     * Writes a step, and returns a new snapshot of the store.
+     *
+     * @param revision the newest revision to which a write of the step belongs
+     */
+    StoreSnapshot write(StoreWrites step, long revision);
+
+    /** Called for each row of a scan, because a command can take long without writing. */
+    default void onProgress() {}
+  }
+
   private final VersionCache versionCache;
-  private final StoreWrites writes = new StoreWrites();
+  private final long stepBytes;
+  private final Steps steps;
+  private final CRC32C checksum = new CRC32C();
+  private boolean isChecksummed = true;
+  private boolean hasWritten;
+  private long eventRevision;
 
-  /** The writes of the current command, in order. */
-  private final List<UndoEntry> undoLog = new ArrayList<>();
+  /** The rows without {@link #writes}. */
+  private OrderedReader base;
 
-  private long bytes;
+  /** The store after the latest step; null before the first one. */
+  private @Nullable StoreSnapshot afterStep;
+
+  private StoreWrites writes = new StoreWrites();
 
   /**
-   * @param value empty for a deletion
-   * @param previous the result of {@link StoreWrites#lookup} for the key before this write
+   * @param versionCache the newest versions in {@code base}; the caller must update the cache with each write
+   * @param stepBytes the heap for writes, which one row may exceed
    */
-  private record UndoEntry(byte[] key, byte[] value, byte @Nullable [] previous) {}
-
-  /** @param versionCache the newest versions in {@code base}; the caller must update the cache with each write */
-  public BatchOverlay(OrderedReader base, VersionCache versionCache) {
+  public BatchOverlay(OrderedReader base, VersionCache versionCache, long stepBytes, Steps steps) {
     this.base = base;
     this.versionCache = versionCache;
+    this.stepBytes = stepBytes;
+    this.steps = steps;
   }
 
   /** Invariant: a cached version always equals the version in the rows. */
@@ -45,50 +65,82 @@ public final class BatchOverlay implements OrderedReader {
   }
 
   public void put(byte[] key, byte[] value) {
-    undoLog.add(new UndoEntry(key, value, writes.put(key, value)));
-    bytes += key.length + value.length;
+    beforeWrite(key, value);
+    writes.put(key, value);
   }
 
   /** Adds an event to the history. Returns an equal event that retains only its row, and not the command's array. */
   public EventRow putEvent(HistoryPosition position, EventRow event, Stamp stamp) {
     byte[] row = event.encode(stamp);
     put(Tables.log(position.revision(), position.sub()), row);
+    eventRevision = position.revision();
     return EventRow.decode(row);
   }
 
   public void delete(byte[] key) {
-    undoLog.add(new UndoEntry(key, Tables.EMPTY_VALUE, writes.delete(key)));
-    bytes += key.length;
+    beforeWrite(key, Tables.EMPTY_VALUE);
+    writes.delete(key);
   }
 
-  /** An upper bound for the size of the writes: a row that was written twice counts twice. */
-  public long bytes() {
-    return bytes;
-  }
-
-  /** Adds the current command's writes to the checksum. They can't be rolled back afterwards. */
-  public void commit(CRC32C crc) {
-    for (UndoEntry row : undoLog) {
-      crc.update(row.key());
-      crc.update(row.value());
+  private void beforeWrite(byte[] key, byte[] value) {
+    if (writes.bytes() >= stepBytes) {
+      StoreSnapshot newer = steps.write(writes, eventRevision);
+      close();
+      afterStep = newer;
+      base = newer;
+      writes = new StoreWrites();
     }
-    undoLog.clear();
-  }
-
-  /** Reverts the writes since the last {@link #commit}. */
-  public void rollBack() {
-    for (int i = undoLog.size() - 1; i >= 0; i--) {
-      writes.restore(undoLog.get(i).key(), undoLog.get(i).previous());
-      versionCache.forget(undoLog.get(i).key());
+    hasWritten = true;
+    if (isChecksummed) {
+      checksum.update(key);
+      checksum.update(value);
     }
-    undoLog.clear();
   }
 
+  /** Resets {@link #checksum} and {@link #hasWritten}. */
+  public void startCommand() {
+    checksum.reset();
+    hasWritten = false;
+  }
+
+  /** The checksum of the command's writes, in their order. It doesn't depend on the size of the steps. */
+  public long checksum() {
+    return checksum.getValue();
+  }
+
+  public boolean hasWritten() {
+    return hasWritten;
+  }
+
+  /** Makes writes whose rows may differ between members. The checksum covers a substitute instead. */
+  public void writeAs(byte[] substitute, Runnable differingWrites) {
+    checksum.update(substitute);
+    isChecksummed = false;
+    differingWrites.run();
+    isChecksummed = true;
+  }
+
+  /** Whether a part of the batch has moved to the store. */
+  public boolean hasSpilled() {
+    return afterStep != null;
+  }
+
+  /** Whether the batch should end, so that the next command probably needs only one step. */
+  public boolean isFull() {
+    return hasSpilled() || writes.bytes() > stepBytes / 2;
+  }
+
+  /** Reports work that reads no row of this overlay. */
+  public void onProgress() {
+    steps.onProgress();
+  }
+
+  /** The writes since the latest step. */
   public StoreWrites writes() {
     return writes;
   }
 
-  /** Returns how many more rows a range contains than it would without the writes. */
+  /** Returns how many more rows a range contains than it would without the {@link #writes}. */
   public long rowsAdded(byte[] fromKey, byte[] toKey) {
     long added = 0;
     for (Map.Entry<byte[], byte[]> write :
@@ -119,13 +171,19 @@ public final class BatchOverlay implements OrderedReader {
   public StoreCursor cursor(byte[] fromKey, byte[] toKey, Direction direction) {
     StoreCursor rows = base.cursor(fromKey, toKey, direction);
     var written = writes.between(fromKey, toKey, direction);
-    return written.isEmpty()
-        ? rows
-        : new MergingCursor(rows, written.entrySet().iterator(), direction);
+    return new MergingCursor(rows, written.entrySet().iterator(), direction);
+  }
+
+  /** Releases the snapshot of the latest step. */
+  @Override
+  public void close() {
+    if (afterStep != null) {
+      afterStep.close();
+    }
   }
 
   /** Merges the base rows with the batch's writes in key order. If both contain a key, the write takes precedence. */
-  private static final class MergingCursor implements StoreCursor {
+  private final class MergingCursor implements StoreCursor {
     private final StoreCursor rows;
     private final Iterator<Map.Entry<byte[], byte[]>> writes;
     private final Direction direction;
@@ -144,6 +202,7 @@ public final class BatchOverlay implements OrderedReader {
     }
 
     private void nextRow() {
+      onProgress();
       rowKey = rows.next() ? rows.key() : null;
     }
 

@@ -61,33 +61,32 @@ public final class LeaseTable {
   }
 
   public static long count(OrderedReader rows) {
-    long count = 0;
     Span span = Tables.allLeases();
-    try (StoreCursor cursor = rows.cursor(span.fromKey(), span.toKey(), Direction.UP)) {
-      while (cursor.next()) {
-        count++;
-      }
-    }
-    return count;
+    return rows.count(span.fromKey(), span.toKey());
   }
 
-  /** Returns the keys attached to a lease, in key order. */
-  public static List<ByteString> keys(OrderedReader rows, long id) {
-    return keys(rows, id, ResultMemory.UNLIMITED);
+  /** Iterates over all leases in bounded memory. */
+  public static Iterable<LeaseRecord> all(OrderedReader rows) {
+    return PagedRows.of(rows, Tables.allLeases(), (key, value) -> decode(Tables.id(key), value));
+  }
+
+  /** Iterates over the keys attached to a lease, in key order and in bounded memory. */
+  public static Iterable<ByteString> keys(OrderedReader rows, long id) {
+    return PagedRows.of(rows, Tables.attached(id), (key, value) -> Tables.attachedKey(key));
   }
 
   public static List<ByteString> keys(OrderedReader rows, long id, ResultMemory memory) {
     List<ByteString> keys = new ArrayList<>();
-    Span span = Tables.attached(id);
-    try (StoreCursor cursor = rows.cursor(span.fromKey(), span.toKey(), Direction.UP)) {
-      while (cursor.next()) {
-        ByteString key = Tables.attachedKey(cursor.key());
-        memory.onRow();
-        memory.reserve(KEY_OVERHEAD_BYTES + key.size());
-        keys.add(key);
-      }
+    for (ByteString key : keys(rows, id)) {
+      memory.onRow();
+      memory.reserve(KEY_OVERHEAD_BYTES + key.size());
+      keys.add(key);
     }
     return keys;
+  }
+
+  public static boolean hasKeys(OrderedReader rows, long id) {
+    return keys(rows, id).iterator().hasNext();
   }
 
   public static void store(BatchOverlay rows, LeaseRecord lease) {
@@ -96,7 +95,7 @@ public final class LeaseTable {
 
   /** Removes all deadlines, so that the next leader gives each lease its full TTL. */
   public static void clearDeadlines(OrderedReader rows, StoreWrites writes) {
-    for (LeaseRecord lease : all(rows, ResultMemory.UNLIMITED, 0)) {
+    for (LeaseRecord lease : all(rows)) {
       if (lease.isCheckpointed()) {
         writes.put(
             Tables.lease(lease.id()),

@@ -26,6 +26,8 @@ public final class Tables {
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
    *   'M' | 'h'                                    ->  the revision before which history is removed (8)
+   *   'M' | 'u'                                    ->  empty; exists while a batch is partly written  (UndoLog)
+   *   'Z' | the key of another row                 ->  that row before the partly written batch       (UndoLog)
    *
    * Numbers are big-endian, so that the byte order of rows equals their numeric order. A complement
    * (~) reverses the order. In an index row, other fields follow the key. The key is therefore
@@ -45,6 +47,7 @@ public final class Tables {
   private static final byte ALARMS = 'W';
   private static final byte USERS = 'U';
   private static final byte ROLES = 'R';
+  private static final byte UNDO = 'Z';
 
   public static final byte[] STATE = {'M', 's'};
   public static final byte[] AUTH = {'M', 'a'};
@@ -53,6 +56,7 @@ public final class Tables {
   public static final byte[] TIMELINE = {'M', 't'};
   public static final byte[] DOWNGRADE = {'M', 'd'};
   public static final byte[] STANDBY = {'M', 'f'};
+  static final byte[] UNFINISHED = {'M', 'u'};
   public static final byte[] EMPTY_VALUE = new byte[0];
 
   private static final int ID_BYTES = 1 + Long.BYTES;
@@ -251,6 +255,23 @@ public final class Tables {
   private static byte[] withName(byte table, String name) {
     byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(1 + utf8.length).put(table).put(utf8).array();
+  }
+
+  /** Whether a row belongs to the tables of keys and their history, which change only together with an event. */
+  static boolean isVersioned(byte[] row) {
+    return row[0] == LATEST || row[0] == LOG || row[0] == INDEX;
+  }
+
+  static byte[] undo(byte[] row) {
+    return ByteBuffer.allocate(1 + row.length).put(UNDO).put(row).array();
+  }
+
+  static byte[] undoneRow(byte[] undo) {
+    return Arrays.copyOfRange(undo, 1, undo.length);
+  }
+
+  static Span allUndo() {
+    return table(UNDO);
   }
 
   public static long id(byte[] row) {

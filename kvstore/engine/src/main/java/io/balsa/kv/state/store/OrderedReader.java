@@ -28,6 +28,17 @@ public interface OrderedReader {
     return cursor(fromKey, toKey, Direction.UP);
   }
 
+  /** Counts the rows from {@code fromKey} (inclusive) to {@code toKey} (exclusive) by reading them. */
+  default long count(byte[] fromKey, byte[] toKey) {
+    long count = 0;
+    try (StoreCursor cursor = cursor(fromKey, toKey, Direction.UP)) {
+      while (cursor.next()) {
+        count++;
+      }
+    }
+    return count;
+  }
+
   /** The direction of a cursor: ascending or descending. */
   enum Direction {
     UP,

@@ -13,30 +13,29 @@ public final class StoreWrites {
   /** Marks a deletion; compared by identity. */
   private static final byte[] DELETED = new byte[0];
 
-  private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+  /** The heap size of a row without its bytes: a tree node and the headers of two arrays. */
+  public static final int ROW_OVERHEAD_BYTES = 80;
 
-  /** Adds a put. Returns what {@link #lookup} returned for the key before. */
-  public byte @Nullable [] put(byte[] key, byte[] value) {
-    return rows.put(key, value);
+  private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+  private long bytes;
+
+  public void put(byte[] key, byte[] value) {
+    rows.put(key, value);
+    bytes += ROW_OVERHEAD_BYTES + key.length + value.length;
   }
 
-  /** Adds a deletion. Returns what {@link #lookup} returned for the key before. */
-  public byte @Nullable [] delete(byte[] key) {
-    return rows.put(key, DELETED);
+  public void delete(byte[] key) {
+    put(key, DELETED);
+  }
+
+  /** An upper bound for the heap size of the writes: a row that was written twice counts twice. */
+  public long bytes() {
+    return bytes;
   }
 
   /** Returns the write to a key: a value or a deletion (see {@link #isDeletion}); null if the key has none. */
   public byte @Nullable [] lookup(byte[] key) {
     return rows.get(key);
-  }
-
-  /** Reverts a {@link #put} or {@link #delete}, given its return value. */
-  public void restore(byte[] key, byte @Nullable [] write) {
-    if (write == null) {
-      rows.remove(key);
-    } else {
-      rows.put(key, write);
-    }
   }
 
   public static boolean isDeletion(byte[] write) {

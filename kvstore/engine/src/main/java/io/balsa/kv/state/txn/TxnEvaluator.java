@@ -34,10 +34,7 @@ public final class TxnEvaluator {
     this.ops = ops;
   }
 
-  /**
-   * @throws io.balsa.kv.api.KvException if the transaction is rejected; the caller must roll back the operations that
-   *     were already executed
-   */
+  /** @throws io.balsa.kv.api.KvException if the transaction is rejected, before any operation is executed */
   public TxnResponse evaluate(TxnRequest txn, MvccReader before) {
     TxnResponse.Builder response = run(TxnPath.choose(txn, before));
     response.setHeader(ResponseHeader.newBuilder().setRevision(ops.revision()));

@@ -1,13 +1,20 @@
 package io.balsa.kv.state.txn;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.state.mvcc.MvccReader;
 import io.balsa.kv.state.range.RangeQuery;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
  * The selected branches of a transaction and of its nested transactions. All branches are selected and validated
@@ -17,6 +24,9 @@ import java.util.List;
  * @param nested the paths of the nested transactions among {@code ops}, in order
  */
 record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
+  private static final Comparator<ByteString> ORDER =
+      ByteString.unsignedLexicographicalComparator();
+  private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
   /**
    * @throws io.balsa.kv.api.KvException if a compare or an operation of a selected branch is invalid; the transaction
@@ -24,7 +34,11 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
    */
   static TxnPath choose(TxnRequest txn, MvccReader before) {
     TxnPath path = compare(txn, before);
-    path.check(before);
+    NavigableSet<ByteString> required = new TreeSet<>(ORDER);
+    path.forEachOp(op -> check(op, before, required));
+    if (!required.isEmpty()) {
+      path.forEachOp(op -> checkNotDeleted(op, required));
+    }
     return path;
   }
 
@@ -46,18 +60,56 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
     return new TxnPath(succeeded, ops, nested);
   }
 
-  private void check(MvccReader before) {
+  /** Passes the operations to an action in the order of their execution, with nested transactions expanded. */
+  private void forEachOp(Consumer<RequestOp> action) {
     int paths = 0;
     for (RequestOp op : ops) {
-      switch (op.getRequestCase()) {
-        case REQUEST_RANGE -> {
-          RangeQuery.check(op.getRequestRange());
-          before.ensureReadableInTxn(op.getRequestRange().getRevision());
+      if (op.hasRequestTxn()) {
+        nested.get(paths++).forEachOp(action);
+      } else {
+        action.accept(op);
+      }
+    }
+  }
+
+  /** @param required receives the key if the operation needs its previous version */
+  private static void check(RequestOp op, MvccReader before, Set<ByteString> required) {
+    switch (op.getRequestCase()) {
+      case REQUEST_RANGE -> {
+        RangeQuery.check(op.getRequestRange());
+        before.ensureReadableInTxn(op.getRequestRange().getRevision());
+      }
+      case REQUEST_PUT -> {
+        WriteValidator.check(op.getRequestPut(), before);
+        if (WriteValidator.needsPrev(op.getRequestPut())) {
+          required.add(op.getRequestPut().getKey());
         }
-        case REQUEST_PUT -> WriteValidator.check(op.getRequestPut(), before);
-        case REQUEST_DELETE_RANGE -> WriteValidator.check(op.getRequestDeleteRange());
-        case REQUEST_TXN -> nested.get(paths++).check(before);
-        case REQUEST_NOT_SET -> throw KvError.KEY_NOT_FOUND.exception();
+      }
+      case REQUEST_DELETE_RANGE -> WriteValidator.check(op.getRequestDeleteRange());
+      default -> throw KvError.KEY_NOT_FOUND.exception();
+    }
+  }
+
+  /**
+   * Rejects a put that needs the previous version of a key which an earlier operation deletes.
+   *
+   * @param existing keys that exist before the operation; updated with its effect
+   */
+  private static void checkNotDeleted(RequestOp op, NavigableSet<ByteString> existing) {
+    if (op.hasRequestPut()) {
+      PutRequest put = op.getRequestPut();
+      if (existing.add(put.getKey()) && WriteValidator.needsPrev(put)) {
+        throw KvError.KEY_NOT_FOUND.exception();
+      }
+    } else if (op.hasRequestDeleteRange()) {
+      ByteString key = op.getRequestDeleteRange().getKey();
+      ByteString end = op.getRequestDeleteRange().getRangeEnd();
+      if (end.isEmpty()) {
+        existing.remove(key);
+      } else if (end.equals(UNBOUNDED)) {
+        existing.tailSet(key).clear();
+      } else if (ORDER.compare(key, end) < 0) {
+        existing.subSet(key, end).clear();
       }
     }
   }

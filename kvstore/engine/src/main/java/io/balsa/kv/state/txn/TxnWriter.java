@@ -1,7 +1,6 @@
 package io.balsa.kv.state.txn;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.ResponseTooLargeException;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -18,6 +17,7 @@ import io.balsa.kv.state.mvcc.RangeSink;
 import io.balsa.kv.state.range.KeyCounter;
 import io.balsa.kv.state.range.RangeQuery;
 import io.balsa.kv.state.rows.VersionRow;
+import java.util.Objects;
 
 /** Executes the operations of the command that is being applied. Confined to the apply thread. */
 public final class TxnWriter implements TxnEvaluator.Ops {
@@ -72,11 +72,7 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     ByteString value = request.getValue();
     long lease = request.getLease();
     if (request.getIgnoreValue() || request.getIgnoreLease()) {
-      VersionRow prev = writer.reader().latest(request.getKey());
-      if (prev == null) {
-        // The key existed before the transaction, but an earlier operation has deleted it.
-        throw KvError.KEY_NOT_FOUND.exception();
-      }
+      VersionRow prev = Objects.requireNonNull(writer.reader().latest(request.getKey()));
       value = request.getIgnoreValue() ? writer.reader().value(request.getKey(), prev) : value;
       lease = request.getIgnoreLease() ? prev.lease() : lease;
     }
@@ -98,7 +94,11 @@ public final class TxnWriter implements TxnEvaluator.Ops {
         writer.deleteRange(
             request.getPrevKv() ? copyOf(request.getKey()) : request.getKey(),
             request.getRangeEnd(),
-            request.getPrevKv() ? kv -> addPrevKv(response, kv) : null);
+            (key, prev) -> {
+              if (request.getPrevKv() && !isResponseDropped) {
+                addPrevKv(response, writer.reader().keyValue(key, prev));
+              }
+            });
     return response.setHeader(header()).setDeleted(deleted).build();
   }
 

@@ -32,9 +32,12 @@ final class WriteValidator {
     }
   }
 
+  static boolean needsPrev(PutRequest put) {
+    return put.getIgnoreValue() || put.getIgnoreLease();
+  }
+
   private static void requireExistingKey(PutRequest put, MvccReader before) {
-    boolean needsPrev = put.getIgnoreValue() || put.getIgnoreLease();
-    if (needsPrev && before.latest(put.getKey()) == null) {
+    if (needsPrev(put) && before.latest(put.getKey()) == null) {
       throw KvError.KEY_NOT_FOUND.exception();
     }
   }

@@ -34,10 +34,10 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Checks each kind of operation with each kind of permission on each kind of key range. */
 final class PermissionsTest {
-  private static final LongFunction<List<ByteString>> NO_LEASES = lease -> List.of();
+  private static final LongFunction<Iterable<ByteString>> NO_LEASES = lease -> List.of();
 
   /** Only lease 7 has keys. */
-  private static final LongFunction<List<ByteString>> LEASE_7 =
+  private static final LongFunction<Iterable<ByteString>> LEASE_7 =
       lease -> lease == 7 ? List.of(bytes("b"), bytes("x")) : List.of();
 
   /** A range in the API's encoding. Clients convert a prefix to such a range. */

@@ -67,7 +67,8 @@ final class SeededLimits {
         "--compact-hash-check-time=" + choose("comparison pause", 10, 1, 2) + "s");
   }
 
-  Tuning tuning(StoreFactory stores, Optional<ObjectStore> bucket) {
+  /** @param process a number that varies the limits in which members and their restarts may differ */
+  Tuning tuning(StoreFactory stores, Optional<ObjectStore> bucket, int process) {
     return new Tuning() {
       @Override
       public RaftConfig.Builder raft(RaftConfig.Builder config) {
@@ -76,7 +77,7 @@ final class SeededLimits {
 
       @Override
       public KvStateConfig state(KvStateConfig config) {
-        return tuneState(config, stores);
+        return tuneState(config, stores, process);
       }
 
       @Override
@@ -127,7 +128,7 @@ final class SeededLimits {
         .snapshotChunkBytes((int) choose("chunk", 32 * KIB, 4 * KIB));
   }
 
-  private KvStateConfig tuneState(KvStateConfig config, StoreFactory stores) {
+  private KvStateConfig tuneState(KvStateConfig config, StoreFactory stores, int process) {
     StateLimits usual = config.limits();
     return new KvStateConfig(
         config.compaction(),
@@ -136,7 +137,7 @@ final class SeededLimits {
         choose("range cache", config.rangeCacheBytes(), 8 * KIB, 64 * KIB),
         (int) choose("segment keys", config.segmentKeys(), 1, 2, 4),
         new StateLimits(
-            choose("apply batch", usual.batchBytes(), 256, 4 * KIB),
+            choose("apply batch " + process, usual.batchBytes(), 256, KIB, 4 * KIB),
             usual.responseBytes(),
             (int) choose("version slots", usual.versionSlots(), 8, 32),
             choose("value cache", usual.valueCacheBytes(), 0, 64 * KIB),

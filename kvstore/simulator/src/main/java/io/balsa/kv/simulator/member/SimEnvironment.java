@@ -47,7 +47,8 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   }
 
   Tuning tuning() {
-    return limits.tuning(new HeapStore.Factory(disk, this), member.machines.bucket);
+    return limits.tuning(
+        new HeapStore.Factory(disk, this), member.machines.bucket, process.random().nextInt(2));
   }
 
   Optional<LogStore> openedLog() {

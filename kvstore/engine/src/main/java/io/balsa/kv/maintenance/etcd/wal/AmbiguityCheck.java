@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * the files don't name the release. Follows the users and roles through the log. Not thread-safe.
  */
 final class AmbiguityCheck {
-  private static final LongFunction<List<ByteString>> NO_KEYS = lease -> List.of();
+  private static final LongFunction<Iterable<ByteString>> NO_KEYS = lease -> List.of();
 
   private final EtcdDatabase database;
 
