@@ -10,6 +10,7 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.TxnResponse;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 
 /**
  * In-process access to the store for the Lock and Election services. Requests pass the same checks as those of remote
@@ -37,6 +39,7 @@ public final class LocalKvClient {
       KvStateMachine state,
       RequestValidator validator,
       Scheduler reads,
+      RandomGenerator random,
       BiFunction<LeaseGrantRequest, KvCommand, CompletableFuture<LeaseGrantResponse>> grants) {}
 
   public LocalKvClient(Parts parts) {
@@ -82,6 +85,13 @@ public final class LocalKvClient {
         .router()
         .commandBarrier()
         .thenApply(passed -> parts.state().events().currentRevision());
+  }
+
+  /** Returns a claim with a new id, for a join that is proposed now. */
+  TicketClaim.Builder newClaim() {
+    return TicketClaim.newBuilder()
+        .setId(parts.random().nextLong())
+        .setSeenIndex(parts.state().applied().applied().index());
   }
 
   /** Grants a lease. Completes with the lease's id. */

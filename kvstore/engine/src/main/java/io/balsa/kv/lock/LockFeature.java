@@ -20,7 +20,12 @@ public final class LockFeature implements Feature {
     LocalKvClient kv =
         new LocalKvClient(
             new LocalKvClient.Parts(
-                context.router(), context.state(), validator, context.scheduler(), leases::grant));
+                context.router(),
+                context.state(),
+                validator,
+                context.scheduler(),
+                context.runtime().random(),
+                leases::grant));
     this.locks = new LockService(kv, watches.hub());
     this.elections = new ElectionService(kv, watches.hub());
   }

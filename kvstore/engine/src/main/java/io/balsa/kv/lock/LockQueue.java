@@ -46,9 +46,18 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   /** The key that holds the lock, if any, and the revision at which it was read. */
   record Holder(Optional<KeyValue> holder, long revision) {}
 
-  /** Adds a ticket for a lease to the end of the queue, or returns the lease's existing ticket. Claims the ticket. */
-  CompletableFuture<Entry> join(long lease, ByteString value) {
-    ByteString key = keyOf(lease);
+  /** Returns the claim for one {@link #join}. */
+  TicketClaim newClaim(long lease) {
+    return kv.newClaim().setKey(keyOf(lease)).setLease(lease).build();
+  }
+
+  /**
+   * Adds a ticket for a lease to the end of the queue, or returns the lease's existing ticket. Claims the ticket. The
+   * result is empty if the join was fenced: it had no effect, and must be repeated with a new claim.
+   */
+  CompletableFuture<Optional<Entry>> join(TicketClaim claim, ByteString value) {
+    ByteString key = claim.getKey();
+    long lease = claim.getLease();
     TxnRequest create =
         TxnRequest.newBuilder()
             .addCompare(createdAt(key, 0))
@@ -56,9 +65,12 @@ record LockQueue(LocalKvClient kv, ByteString name) {
             .addFailure(
                 RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
             .build();
-    TicketClaim.Builder claim = TicketClaim.newBuilder().setKey(key).setLease(lease);
     return kv.txn(KvCommand.newBuilder().setTxn(create).setTicketClaim(claim))
-        .thenApply(response -> toEntry(key, value, response));
+        .thenApply(
+            response ->
+                response.getResponsesCount() == 0
+                    ? Optional.empty()
+                    : Optional.of(toEntry(key, value, response)));
   }
 
   private static Entry toEntry(ByteString key, ByteString value, TxnResponse response) {
@@ -72,20 +84,15 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   }
 
   /**
-   * Withdraws the claim of one {@link #join}. Must not be repeated if the outcome is unknown.
+   * Withdraws the claim of one {@link #join}. Idempotent.
    *
    * @param releasesIfLast whether to remove the ticket if no claim remains
    */
-  CompletableFuture<TxnResponse> leave(LockTicket ticket, long lease, boolean releasesIfLast) {
-    TicketClaim.Builder claim =
-        TicketClaim.newBuilder()
-            .setKey(ticket.key())
-            .setLease(lease)
-            .setWithdrawnFrom(ticket.createRevision());
-    TxnRequest ifLast =
-        releasesIfLast
-            ? deleteIf(createdAt(ticket.key(), ticket.createRevision()))
-            : TxnRequest.getDefaultInstance();
+  CompletableFuture<TxnResponse> leave(TicketClaim claim, boolean releasesIfLast) {
+    TxnRequest.Builder ifLast = TxnRequest.newBuilder();
+    if (releasesIfLast) {
+      ifLast.addSuccess(delete(claim.getKey()));
+    }
     return kv.txn(KvCommand.newBuilder().setTxn(ifLast).setTicketClaim(claim));
   }
 
@@ -101,10 +108,15 @@ record LockQueue(LocalKvClient kv, ByteString name) {
   }
 
   private static TxnRequest deleteIf(Compare condition) {
-    DeleteRangeRequest.Builder delete = DeleteRangeRequest.newBuilder().setKey(condition.getKey());
     return TxnRequest.newBuilder()
         .addCompare(condition)
-        .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete))
+        .addSuccess(delete(condition.getKey()))
+        .build();
+  }
+
+  private static RequestOp delete(ByteString key) {
+    return RequestOp.newBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
         .build();
   }
 

@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.TxnResponse;
+import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.watch.WatchHub;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,7 @@ final class LockQueueCall<T> {
 
   /*
    * Calls with the same lease share a key, and each of them has a claim on it. The state machine
-   * counts the claims, because the commands of an abandoned call and its repetition can reach the
+   * stores the claims, because the commands of an abandoned call and its repetition can reach the
    * log in any order. A key that remains in the queue blocks all clients behind it.
    *
    *   success                 keeps its claim: the client holds the lock
@@ -50,8 +51,8 @@ final class LockQueueCall<T> {
   /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
   private long grantedLease;
 
-  /** The ticket on which this call has a claim. */
-  private @Nullable LockTicket claimed;
+  /** What to propose if the call gives up; null if it can't have a claim. */
+  private @Nullable TicketClaim withdrawal;
 
   private volatile @Nullable KeyDeletionWaiter deletionWaiter;
 
@@ -99,21 +100,30 @@ final class LockQueueCall<T> {
   }
 
   private void join(long lease) {
+    TicketClaim claim = queue.newClaim(lease);
     then(
-        queue.join(lease, options.value()).thenApply(this::rememberClaim),
-        entry -> {
-          Candidate candidate = new Candidate(entry.ticket(), lease, entry.header());
-          if (options.updatesValue() && !entry.value().equals(options.value())) {
-            updateValue(candidate);
-          } else {
-            checkPosition(candidate);
-          }
-        });
+        queue
+            .join(claim, options.value())
+            .whenComplete((entry, failure) -> remember(claim, failure)),
+        joined -> joined.ifPresentOrElse(entry -> onJoined(entry, lease), () -> join(lease)));
   }
 
-  private LockQueue.Entry rememberClaim(LockQueue.Entry entry) {
-    claimed = entry.ticket();
-    return entry;
+  /** Prepares the withdrawal, unless the join was refused. A join can also take effect and lose its response. */
+  private void remember(TicketClaim claim, @Nullable Throwable failure) {
+    if (failure == null || !(KvException.unwrap(failure) instanceof KvException)) {
+      withdrawal = claim.toBuilder().setAction(TicketClaim.Action.WITHDRAW).build();
+    } else if (is(KvError.TIMEOUT, failure)) {
+      withdrawal = claim.toBuilder().setAction(TicketClaim.Action.ABORT).build();
+    }
+  }
+
+  private void onJoined(LockQueue.Entry entry, long lease) {
+    Candidate candidate = new Candidate(entry.ticket(), lease, entry.header());
+    if (options.updatesValue() && !entry.value().equals(options.value())) {
+      updateValue(candidate);
+    } else {
+      checkPosition(candidate);
+    }
   }
 
   private void updateValue(Candidate candidate) {
@@ -199,7 +209,7 @@ final class LockQueueCall<T> {
   }
 
   private void failLost() {
-    claimed = null;
+    withdrawal = null;
     fail(options.lostError().exception());
   }
 
@@ -209,45 +219,45 @@ final class LockQueueCall<T> {
   }
 
   private void cleanUp(Throwable reason) {
-    LockTicket ticket = claimed;
-    claimed = null;
+    TicketClaim claim = withdrawal;
+    withdrawal = null;
     if (grantedLease != 0) {
-      logFailure(queue.kv().revokeLease(grantedLease), "lease " + Long.toHexString(grantedLease));
-    } else if (ticket != null) {
-      logFailure(
-          leave(ticket, !is(KvError.SERVER_STOPPED, reason)), "key " + ticket.key().toStringUtf8());
+      release(
+          () -> queue.kv().revokeLease(grantedLease), "lease " + Long.toHexString(grantedLease));
+    } else if (claim != null) {
+      release(
+          () -> queue.leave(claim, !is(KvError.SERVER_STOPPED, reason)),
+          "key " + claim.getKey().toStringUtf8());
     }
   }
 
-  /** Repeats the command while there is no leader, or while the leader is overloaded. */
-  private CompletableFuture<TxnResponse> leave(LockTicket ticket, boolean releasesIfLast) {
-    return queue
-        .leave(ticket, options.lease(), releasesIfLast)
-        .exceptionallyCompose(
-            failure ->
-                is(KvError.NOT_PROPOSED, failure) || is(KvError.TOO_MANY_REQUESTS, failure)
-                    ? queue
-                        .kv()
-                        .pause(RETRY_PAUSE)
-                        .thenCompose(paused -> leave(ticket, releasesIfLast))
-                    : CompletableFuture.failedFuture(failure));
+  private static boolean isTemporary(Throwable failure) {
+    return is(KvError.NOT_PROPOSED, failure)
+        || is(KvError.TOO_MANY_REQUESTS, failure)
+        || is(KvError.TIMEOUT, failure);
   }
 
   private static boolean is(KvError error, Throwable failure) {
     return KvException.unwrap(failure) instanceof KvException kv && kv.error() == error;
   }
 
-  private static void logFailure(CompletableFuture<?> removal, String what) {
+  /** Repeats an idempotent command while there is no leader, the leader is overloaded, or the outcome is unknown. */
+  private void release(Supplier<CompletableFuture<?>> removal, String what) {
     var unused =
-        removal.whenComplete(
-            (result, failure) -> {
-              if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
-                log.warn(
-                    "failed to release {}; other clients can't acquire the lock until the lease"
-                        + " expires: {}",
-                    what,
-                    failure.toString());
-              }
-            });
+        removal
+            .get()
+            .whenComplete(
+                (result, failure) -> {
+                  if (failure != null && isTemporary(failure)) {
+                    var unusedRetry =
+                        queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
+                  } else if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
+                    log.warn(
+                        "failed to release {}; other clients can't acquire the lock until the lease"
+                            + " expires: {}",
+                        what,
+                        failure.toString());
+                  }
+                });
   }
 }

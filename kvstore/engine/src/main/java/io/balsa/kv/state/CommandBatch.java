@@ -19,7 +19,6 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.LeaseRevokeResponse;
 import io.balsa.kv.proto.ResponseHeader;
-import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
@@ -30,7 +29,6 @@ import io.balsa.kv.proto.command.LeaseExpire;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.kv.proto.command.SpaceReport;
 import io.balsa.kv.proto.command.StandbyPosition;
-import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.proto.command.TimelineRow;
 import io.balsa.kv.proto.command.TimelineStart;
 import io.balsa.kv.proto.command.TokenIssue;
@@ -49,11 +47,11 @@ import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.Alarms;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.ClaimTable;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.TimelineTable;
-import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.kv.state.txn.TxnEvaluator;
 import io.balsa.kv.state.txn.TxnWriter;
@@ -375,29 +373,13 @@ final class CommandBatch {
         switch (command.getBodyCase()) {
           case PUT -> ops.checkAndPut(command.getPut(), before);
           case DELETE_RANGE -> ops.checkAndDelete(command.getDeleteRange());
-          default -> new TxnEvaluator(ops).evaluate(txnAfterClaim(command, before), before);
+          default ->
+              ClaimTable.evaluate(
+                  rows, command, entry.index(), txn -> new TxnEvaluator(ops).evaluate(txn, before));
         };
     adoptChanges(writer);
     isResponseDropped = ops.isResponseDropped();
     return response;
-  }
-
-  /** Applies the command's {@link TicketClaim}, if any. Returns an empty transaction if the key must be kept. */
-  private TxnRequest txnAfterClaim(KvCommand command, MvccReader before) {
-    if (!command.hasTicketClaim()) {
-      return command.getTxn();
-    }
-    TicketClaim claim = command.getTicketClaim();
-    if (claim.getWithdrawnFrom() == 0) {
-      LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), 1);
-      return command.getTxn();
-    }
-    VersionRow ticket = before.latest(claim.getKey());
-    boolean isUnclaimed =
-        ticket != null
-            && ticket.create() == claim.getWithdrawnFrom()
-            && LeaseTable.addClaims(rows, claim.getLease(), claim.getKey(), -1) == 0;
-    return isUnclaimed ? command.getTxn() : TxnRequest.getDefaultInstance();
   }
 
   private MvccWriter writer() {

@@ -118,6 +118,7 @@ public final class StateFiles {
 
         // The old cluster may have renewed a lease after this state was saved.
         LeaseTable.clearDeadlines(rows, writes);
+        writes.delete(Tables.JOIN_FENCE); // An index of the former log.
         deleteAll(rows, Tables.allAlarms(), writes);
         TimelineTable.end(rows, old.applied().index(), writes);
 

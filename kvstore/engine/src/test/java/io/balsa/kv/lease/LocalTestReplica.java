@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A replica whose proposals commit immediately on a shared log with the real state machine. Tests choose the leader and can delay
@@ -58,6 +59,7 @@ public final class LocalTestReplica implements Replica {
   private final Log log;
   private volatile boolean isLeader;
   private final AtomicBoolean isOverloadedOnce = new AtomicBoolean();
+  private final AtomicReference<CompletableFuture<Runnable>> nextLost = new AtomicReference<>();
   private final Gate barriers = new Gate();
   private final Gate proposals = new Gate();
 
@@ -115,6 +117,13 @@ public final class LocalTestReplica implements Replica {
     isOverloadedOnce.set(true);
   }
 
+  /** Gives the next proposal an unknown outcome. The result is a task that commits the proposal nevertheless. */
+  public CompletableFuture<Runnable> loseNextProposal() {
+    CompletableFuture<Runnable> lost = new CompletableFuture<>();
+    nextLost.set(lost);
+    return lost;
+  }
+
   public void holdProposals(boolean hold) {
     proposals.close(hold);
   }
@@ -124,6 +133,11 @@ public final class LocalTestReplica implements Replica {
     if (isOverloadedOnce.getAndSet(false)) {
       return CompletableFuture.completedFuture(
           new Outcome.Rejected<>(RejectReason.OVERLOADED, leader()));
+    }
+    CompletableFuture<Runnable> lost = nextLost.getAndSet(null);
+    if (lost != null) {
+      lost.complete(() -> log.append(command));
+      return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
     proposals.run(() -> outcome.complete(log.append(command)));

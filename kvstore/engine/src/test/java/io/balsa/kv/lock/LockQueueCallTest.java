@@ -18,6 +18,7 @@ import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.TicketClaim;
 import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.proto.lock.UnlockRequest;
 import io.balsa.kv.request.RequestRouter;
@@ -28,6 +29,7 @@ import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
+import io.balsa.kv.state.rows.ClaimTable;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.watch.WatchConfig;
@@ -41,6 +43,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,7 +92,12 @@ final class LockQueueCallTest {
   private LocalKvClient clientOf(RequestRouter member) {
     return new LocalKvClient(
         new LocalKvClient.Parts(
-            member, state, new RequestValidator(128), reads, (request, caller) -> grant(request)));
+            member,
+            state,
+            new RequestValidator(128),
+            reads,
+            runtime.random(),
+            (request, caller) -> grant(request)));
   }
 
   @BeforeEach
@@ -195,6 +203,61 @@ final class LockQueueCallTest {
     await(() -> keys().size() == 1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void joinWithUnknownOutcomeLeavesNoKey(boolean arrivesAfterWithdrawal) throws Exception {
+    long lease = newLease();
+    CompletableFuture<Runnable> join = replica.loseNextProposal();
+    replica.holdProposals(!arrivesAfterWithdrawal);
+    assertFails(KvError.TIMEOUT, call(lease));
+    resultOf(join).run();
+    replica.holdProposals(false);
+    assertThat(keys()).isEmpty();
+  }
+
+  @Test
+  void callSucceedsAlthoughAnEarlierAttemptFencesItsJoin() throws Exception {
+    long lease = newLease();
+    slowReplica.holdProposals(true);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(slowQueue, lease);
+    var unused = replica.loseNextProposal();
+    assertFails(KvError.TIMEOUT, call(lease));
+    slowReplica.holdProposals(false);
+    assertThat(resultOf(repeated).ticket().createRevision())
+        .isEqualTo(keys().get(0).getCreateRevision());
+  }
+
+  @Test
+  void withdrawalWithUnknownOutcomeIsRepeatedAndCountsOnce() throws Exception {
+    resultOf(call(newLease()));
+    long lease = newLease();
+    CompletableFuture<LockQueueCall.Grant> firstAttempt = call(slowQueue, lease);
+    CompletableFuture<LockQueueCall.Grant> repeated = call(lease);
+    awaitReads();
+    CompletableFuture<Runnable> withdrawal = slowReplica.loseNextProposal();
+    cancelWithDelayedCleanUp(firstAttempt);
+    slowReplica.holdProposals(false);
+    resultOf(withdrawal).run();
+    assertThat(keys()).hasSize(2);
+    repeated.cancel(false);
+    await(() -> keys().size() == 1);
+  }
+
+  @Test
+  void holderBeyondTheLimitOfClaimsKeepsItsKey() throws Exception {
+    long lease = newLease();
+    List<TicketClaim> claims =
+        Stream.generate(() -> queue.newClaim(lease)).limit(ClaimTable.CLAIMS_PER_KEY_MAX).toList();
+    for (TicketClaim claim : claims) {
+      resultOf(queue.join(claim, ByteString.EMPTY));
+    }
+    resultOf(call(lease));
+    for (TicketClaim claim : claims) {
+      resultOf(queue.leave(claim.toBuilder().setAction(TicketClaim.Action.WITHDRAW).build(), true));
+    }
+    assertThat(keys()).hasSize(1);
+  }
+
   @Test
   void delayedCleanUpSparesRecreatedKey() throws Exception {
     resultOf(call(newLease()));
@@ -281,8 +344,9 @@ final class LockQueueCallTest {
     assertFails(KvError.SERVER_STOPPED, third);
     await(() -> keys().size() == 2);
     assertThat(keys().get(1).getLease()).isEqualTo(lease);
-    LockTicket retried = resultOf(queue.join(lease, ByteString.EMPTY)).ticket();
-    resultOf(queue.leave(retried, lease, true));
+    TicketClaim retried = queue.newClaim(lease);
+    resultOf(queue.join(retried, ByteString.EMPTY));
+    resultOf(queue.leave(retried.toBuilder().setAction(TicketClaim.Action.WITHDRAW).build(), true));
     assertThat(keys()).as("the stopped call has no claim any more").hasSize(1);
     assertFails(KvError.SERVER_STOPPED, call(newLease()));
   }

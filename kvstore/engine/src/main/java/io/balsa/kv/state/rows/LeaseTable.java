@@ -142,21 +142,6 @@ public final class LeaseTable {
     }
   }
 
-  /**
-   * Changes the number of lock calls that claim a key. A key has one claim when it is attached to a lease.
-   *
-   * @return the new number; -1 if the key isn't attached to the lease
-   */
-  public static long addClaims(BatchOverlay rows, long id, ByteString key, int change) {
-    byte[] row = rows.get(Tables.attached(id, key));
-    if (row == null) {
-      return -1;
-    }
-    long claims = (row.length == 0 ? 1 : ByteBuffer.wrap(row).getLong()) + change;
-    rows.put(Tables.attached(id, key), ByteBuffer.allocate(Long.BYTES).putLong(claims).array());
-    return claims;
-  }
-
   /** Decodes the cursor's current row, which must be one of {@link Tables#allLeases}. */
   public static LeaseRecord decode(StoreCursor cursor) {
     return decode(Tables.id(cursor.key()), cursor.value());

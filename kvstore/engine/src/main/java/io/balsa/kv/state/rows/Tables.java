@@ -15,12 +15,13 @@ public final class Tables {
    *   'L' | revision (8) | sub (4)                 ->  the put or delete event at that position       (EventRow)
    *   'I' | key, escaped | ~revision (8) | ~sub(4) ->  the version that the event there superseded    (VersionRow)
    *   'E' | lease id (8)                           ->  granted TTL (8) | deadline (8) | index (8)     (LeaseTable)
-   *   'A' | lease id (8) | key                     ->  claims on an attached key (8); empty for one   (LeaseTable)
+   *   'A' | lease id (8) | key                     ->  empty, or count (4) | claim ids (8 each)       (ClaimTable)
    *   'W' | member id (8) | alarm type (4)         ->  the alarm's origin (1)                         (AlarmTable)
    *   'U' | user name                              ->  UserRow                                        (AuthTable)
    *   'R' | role name                              ->  Role                                           (AuthTable)
    *   'M' | 'a'                                    ->  AuthSettings                                   (AuthTable)
    *   'M' | 'c'                                    ->  the lease clock (8)                            (LeaseTable)
+   *   'M' | 'j'                                    ->  the index that a lock call must have seen (8)  (ClaimTable)
    *   'M' | 't'                                    ->  TimelineRow                                    (TimelineTable)
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
@@ -53,6 +54,7 @@ public final class Tables {
   public static final byte[] AUTH = {'M', 'a'};
   public static final byte[] HISTORY_REMOVED = {'M', 'h'};
   public static final byte[] LEASE_CLOCK = {'M', 'c'};
+  public static final byte[] JOIN_FENCE = {'M', 'j'};
   public static final byte[] TIMELINE = {'M', 't'};
   public static final byte[] DOWNGRADE = {'M', 'd'};
   public static final byte[] STANDBY = {'M', 'f'};
