@@ -10,21 +10,21 @@ import org.jspecify.annotations.Nullable;
 /** The results of consecutive commands. Confined to the apply thread. */
 final class CommandResults<R> implements StateMachine.Results<R> {
   private final List<@Nullable R> results;
-  private final Runnable onResult;
+  private final Runnable onProgress;
 
   /** Maps the position of each refused command in {@link #results} to the reason. Usually empty. */
   private Map<Integer, String> refusals = Map.of();
 
-  /** @param onResult called after each command */
-  CommandResults(int commands, Runnable onResult) {
+  /** @param onProgress called after each command, and after each step of a long one */
+  CommandResults(int commands, Runnable onProgress) {
     this.results = new ArrayList<>(commands);
-    this.onResult = onResult;
+    this.onProgress = onProgress;
   }
 
   @Override
   public void add(R result) {
     results.add(result);
-    onResult.run();
+    onProgress.run();
   }
 
   @Override
@@ -34,7 +34,12 @@ final class CommandResults<R> implements StateMachine.Results<R> {
     }
     refusals.put(results.size(), reason);
     results.add(null);
-    onResult.run();
+    onProgress.run();
+  }
+
+  @Override
+  public void progress() {
+    onProgress.run();
   }
 
   int size() {

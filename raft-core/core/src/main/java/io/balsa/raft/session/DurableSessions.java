@@ -35,11 +35,15 @@ final class DurableSessions<R> extends SessionStateMachine<R>
 
   /** If the disk is full, all commands already have their results, so the node repeats the call without them. */
   @Override
-  void applyBatch(List<Entry> commands, EntryId through, Consumer<SessionResult<R>> results) {
+  void applyBatch(
+      List<Entry> commands,
+      EntryId through,
+      Consumer<SessionResult<R>> results,
+      Runnable onProgress) {
     isAheadOfState = true;
     rows.atomically(
         () -> {
-          super.applyBatch(commands, through, results);
+          super.applyBatch(commands, through, results, onProgress);
           journal.save(table);
         });
     isAheadOfState = false;

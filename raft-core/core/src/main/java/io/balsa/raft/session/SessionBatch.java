@@ -33,6 +33,7 @@ final class SessionBatch<R> {
   private final Set<Long> collectedSessions = new HashSet<>();
 
   private final Consumer<SessionResult<R>> receiver;
+  private final Runnable onProgress;
 
   /** The results that wait for those of earlier entries, by the position of the entry in the batch. */
   private final Map<Integer, SessionResult<R>> results = new HashMap<>();
@@ -48,11 +49,13 @@ final class SessionBatch<R> {
       SessionTable table,
       StateMachine<R> stateMachine,
       ResultCodec<R> codec,
-      Consumer<SessionResult<R>> receiver) {
+      Consumer<SessionResult<R>> receiver,
+      Runnable onProgress) {
     this.table = table;
     this.stateMachine = stateMachine;
     this.codec = codec;
     this.receiver = receiver;
+    this.onProgress = onProgress;
   }
 
   void apply(List<Entry> entries, EntryId through) {
@@ -204,6 +207,11 @@ final class SessionBatch<R> {
       if (command.session() != 0) {
         store(command, CommandOutcome.result(codec.encode(result)));
       }
+    }
+
+    @Override
+    public void progress() {
+      onProgress.run();
     }
 
     @Override

@@ -128,17 +128,21 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
 
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
-    applyBatch(commands, through, results::add);
+    applyBatch(commands, through, results::add, results::progress);
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
-    applyBatch(commands, through, results::add);
+    applyBatch(commands, through, results::add, () -> {});
     return results;
   }
 
-  void applyBatch(List<Entry> commands, EntryId through, Consumer<SessionResult<R>> results) {
-    new SessionBatch<>(table, stateMachine, codec, results).apply(commands, through);
+  void applyBatch(
+      List<Entry> commands,
+      EntryId through,
+      Consumer<SessionResult<R>> results,
+      Runnable onProgress) {
+    new SessionBatch<>(table, stateMachine, codec, results, onProgress).apply(commands, through);
   }
 
   @Override

@@ -148,6 +148,12 @@ public interface StateMachine<R> {
 
     /** Reports that the state machine has refused the command; see {@link CommandRefusedException}. */
     void refuse(String reason);
+
+    /**
+     * Reports that a long command has completed another step. Call this method on the apply thread, several times per
+     * election timeout; otherwise the node counts as stalled. A state machine that wraps another one must forward the call.
+     */
+    default void progress() {}
   }
 
   /**

@@ -40,11 +40,11 @@ final class DurableReplica
     List<SessionResult<String>> results = new ArrayList<>();
     isFull = isFullAtFirst;
     try {
-      sessions.applyBatch(entries, lastApplied(), results::add);
+      sessions.applyBatch(entries, lastApplied(), results::add, () -> {});
     } catch (StorageException.Retryable e) {
       isFull = false;
       sessions.applyBatch(
-          entries.subList(results.size(), entries.size()), lastApplied(), results::add);
+          entries.subList(results.size(), entries.size()), lastApplied(), results::add, () -> {});
     }
     return results;
   }

@@ -156,6 +156,12 @@ class ObservedMachine<S extends StateMachine<?>> implements StateMachine<Object>
       results.refuse(reason);
       life.pass(CrashPoint.PARTLY_APPLIED);
     }
+
+    @Override
+    public void progress() {
+      results.progress();
+      life.pass(CrashPoint.PARTLY_APPLIED);
+    }
   }
 
   @Override
