@@ -89,6 +89,7 @@ final class CommandBatch {
   private long revision;
 
   private long compacted;
+  private long writtenBytes;
 
   /** The hash of the effects of all commands so far. */
   private long hash;
@@ -138,6 +139,7 @@ final class CommandBatch {
     this.revision = before.revision();
     this.compacted = before.compacted();
     this.hash = before.hash();
+    this.writtenBytes = before.writtenBytes();
     this.alarms = alarms;
     this.auth = published.auth();
     this.revisionBefore = revision;
@@ -210,7 +212,7 @@ final class CommandBatch {
   }
 
   AppliedStateRow newState() {
-    return new AppliedStateRow(entry, revision, compacted, hash);
+    return new AppliedStateRow(entry, revision, compacted, hash, writtenBytes);
   }
 
   Alarms alarms() {
@@ -400,6 +402,7 @@ final class CommandBatch {
     eventBytes += writer.eventBytes();
     puts += writer.puts();
     deletes += writer.deletes();
+    writtenBytes += writer.writtenBytes();
     if (writer.hasEvents()) {
       revisions.add(writer.events());
     }

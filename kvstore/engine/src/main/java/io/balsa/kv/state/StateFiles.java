@@ -114,7 +114,9 @@ public final class StateFiles {
         long compacted = newCluster.compact() ? revision : old.compacted();
         writes.put(
             Tables.STATE,
-            new AppliedStateRow(newCluster.applied(), revision, compacted, old.hash()).encode());
+            new AppliedStateRow(
+                    newCluster.applied(), revision, compacted, old.hash(), old.writtenBytes())
+                .encode());
 
         // The old cluster may have renewed a lease after this state was saved.
         LeaseTable.clearDeadlines(rows, writes);

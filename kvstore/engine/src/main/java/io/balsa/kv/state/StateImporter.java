@@ -40,6 +40,7 @@ public final class StateImporter implements AutoCloseable {
   /** Its checksum is the same for every import of the same data. */
   private final BatchOverlay rows;
 
+  private long writtenBytes;
   private Optional<EntryId> continued = Optional.empty();
 
   private StateImporter(OrderedStore store, VersionCache versions) {
@@ -77,8 +78,10 @@ public final class StateImporter implements AutoCloseable {
    * @param event not used after this method has returned
    */
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
-    new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE)
-        .replay(position.sub(), isDelete, event);
+    MvccWriter writer =
+        new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE);
+    writer.replay(position.sub(), isDelete, event);
+    writtenBytes += writer.writtenBytes();
   }
 
   /** Needs no undo log, because an interrupted import starts again with an empty state. */
@@ -97,10 +100,11 @@ public final class StateImporter implements AutoCloseable {
   public void finish(long revision, long compacted, long removedBefore) {
     long hash = continued.isPresent() ? 0 : rows.checksum();
     AppliedStateRow state =
-        new AppliedStateRow(continued.orElse(EntryId.ZERO), revision, compacted, hash);
+        new AppliedStateRow(
+            continued.orElse(EntryId.ZERO), revision, compacted, hash, writtenBytes);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
-      rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore));
+      rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore, 0));
     }
     store.write(rows.writes());
     store.flush();

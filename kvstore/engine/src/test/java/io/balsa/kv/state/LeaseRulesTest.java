@@ -167,7 +167,7 @@ class LeaseRulesTest {
 
   @Test
   void stateWithRemainingSecondsInsteadOfDeadlinesIsRefused() {
-    byte[] row = new AppliedStateRow(EntryId.ZERO, 1, -1, 0).encode();
+    byte[] row = new AppliedStateRow(EntryId.ZERO, 1, -1, 0, 0).encode();
     ByteBuffer.wrap(row).putInt(4);
     assertThatThrownBy(() -> AppliedStateRow.decode(row)).hasMessageContaining("--format=etcd");
   }

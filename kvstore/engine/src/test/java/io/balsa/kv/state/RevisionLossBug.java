@@ -28,7 +28,11 @@ public final class RevisionLossBug {
         StoreWrites forgotten = new StoreWrites();
         AppliedStateRow row =
             new AppliedStateRow(
-                stored.applied(), newest, Math.min(stored.compacted(), newest), stored.hash());
+                stored.applied(),
+                newest,
+                Math.min(stored.compacted(), newest),
+                stored.hash(),
+                stored.writtenBytes());
         forgotten.put(Tables.STATE, row.encode());
         store.write(forgotten);
       }

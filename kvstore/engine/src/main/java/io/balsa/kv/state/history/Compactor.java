@@ -6,8 +6,10 @@ import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
+import io.balsa.kv.state.store.OrderedReader.Direction;
 import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.model.NodeStoppedException;
@@ -51,7 +53,10 @@ public final class Compactor {
   private final RemovalWaiters waiters = new RemovalWaiters();
 
   /** The history before this revision is removed. Stored in the database. Never above the compacted revision. */
-  private long removedBefore;
+  private volatile long removedBefore;
+
+  /** The size of all events that were ever removed. Stored with {@link #removedBefore}. */
+  private volatile long removedBytes;
 
   /** The position at which the scan continues. */
   private HistoryPosition resumeAt = HistoryPosition.NONE;
@@ -78,6 +83,7 @@ public final class Compactor {
 
   /** Reloads the progress of the removal from the store. */
   synchronized void reload() {
+    removedBytes = publisher.read(now -> removedBytes(now.snapshot()));
     removedBefore = publisher.read(now -> removedBefore(now.snapshot()));
     isFinished = removedBefore >= publisher.state().compacted();
     hashes.clear();
@@ -188,8 +194,10 @@ public final class Compactor {
     HistoryPosition next =
         links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
     long removed = Math.max(removedBefore, next.revision() - 1);
-    writes.put(Tables.HISTORY_REMOVED, encode(removed));
+    long bytes = removedBytes + deletedEventBytes(writes);
+    writes.put(Tables.HISTORY_REMOVED, encode(removed, bytes));
     store.write(writes);
+    removedBytes = bytes;
     resumeAt = next;
     removedBefore = removed;
     isFinished = removed >= scanTarget;
@@ -224,6 +232,33 @@ public final class Compactor {
     }
   }
 
+  /**
+   * Returns the size of the events that the writes delete. A repeated scan deletes events again, so only existing ones count. The
+   * published snapshot can't tell, because it may be older than the previous step.
+   */
+  private long deletedEventBytes(StoreWrites writes) {
+    Span history = Tables.log(0, 0, scanTarget);
+    try (StoreSnapshot rows = store.snapshot()) {
+      return rows.valueBytes(
+          writes.between(history.fromKey(), history.toKey(), Direction.UP).keySet());
+    }
+  }
+
+  /** Returns whether all compacted history is removed. Doesn't wait for a step. */
+  public boolean isUpToDate() {
+    return removedBefore >= publisher.state().compacted();
+  }
+
+  /** Returns the size of all events that were ever removed. Doesn't wait for a step. */
+  public long removedBytes() {
+    return removedBytes;
+  }
+
+  private static long removedBytes(OrderedReader rows) {
+    byte[] row = rows.get(Tables.HISTORY_REMOVED);
+    return row == null ? 0 : ByteBuffer.wrap(row).getLong(Long.BYTES);
+  }
+
   /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */
   public CompletableFuture<Void> whenRemoved(long revision) {
     return waiters.add(revision);
@@ -236,8 +271,8 @@ public final class Compactor {
   }
 
   /** Returns the row {@link Tables#HISTORY_REMOVED}. */
-  public static byte[] encode(long revision) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(revision).array();
+  public static byte[] encode(long revision, long removedBytes) {
+    return ByteBuffer.allocate(2 * Long.BYTES).putLong(revision).putLong(removedBytes).array();
   }
 
   /** Returns the revision before which history is removed; -1 before the first compaction. */

@@ -45,6 +45,7 @@ public final class MvccWriter {
   private int changes;
   private int puts;
   private int deletes;
+  private long writtenBytes;
 
   /** @param eventBytesMax the maximum size of the events in memory; if they exceed it, listeners read the history */
   public MvccWriter(
@@ -73,6 +74,11 @@ public final class MvccWriter {
   /** The number of written keys. */
   public int puts() {
     return puts;
+  }
+
+  /** The size of the rows that were added to the history. */
+  public long writtenBytes() {
+    return writtenBytes;
   }
 
   /** The number of deleted keys. */
@@ -207,6 +213,7 @@ public final class MvccWriter {
   private EventRow append(EventRow event, @Nullable VersionRow prev) {
     HistoryPosition position = nextPosition();
     changes++;
+    writtenBytes += event.rowBytes(stamp);
     EventRow stored = rows.putEvent(position, event, stamp);
     if (event.isIndexed() && prev != null) {
       rows.put(

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * changes that it describes, so after a crash, the row always matches the rest of the state.
  *
  * <pre>
- * +------------+----------+-----------+--------------+---------------+----------+
- * | format (4) | term (8) | index (8) | revision (8) | compacted (8) | hash (8) |
- * +------------+----------+-----------+--------------+---------------+----------+
+ * +------------+----------+-----------+--------------+---------------+----------+-------------+
+ * | format (4) | term (8) | index (8) | revision (8) | compacted (8) | hash (8) | written (8) |
+ * +------------+----------+-----------+--------------+---------------+----------+-------------+
  * </pre>
  *
  * @param applied the last applied entry
@@ -21,17 +21,19 @@ import org.jspecify.annotations.Nullable;
  *     {@code revision}
  * @param hash a hash of everything that commands have written, in order; equal on all members that applied the same
  *     commands
+ * @param writtenBytes the total size of all events that were ever added to the history; see {@link EventRow#rowBytes}
  */
-public record AppliedStateRow(EntryId applied, long revision, long compacted, long hash) {
-  static final AppliedStateRow INITIAL = new AppliedStateRow(EntryId.ZERO, 1, -1, 0);
+public record AppliedStateRow(
+    EntryId applied, long revision, long compacted, long hash, long writtenBytes) {
+  static final AppliedStateRow INITIAL = new AppliedStateRow(EntryId.ZERO, 1, -1, 0, 0);
 
-  private static final int FORMAT = 5;
-  private static final int BYTES = 44;
+  private static final int FORMAT = 6;
+  private static final int BYTES = 52;
 
   public byte[] encode() {
     ByteBuffer out = ByteBuffer.allocate(BYTES).putInt(FORMAT);
     out.putLong(applied.term()).putLong(applied.index()).putLong(revision).putLong(compacted);
-    out.putLong(hash);
+    out.putLong(hash).putLong(writtenBytes);
     return out.array();
   }
 
@@ -51,10 +53,10 @@ public record AppliedStateRow(EntryId applied, long revision, long compacted, lo
               + " 'balsactl snapshot save --format=etcd FILE', and restore FILE with this one");
     }
     EntryId applied = new EntryId(in.getLong(), in.getLong());
-    return new AppliedStateRow(applied, in.getLong(), in.getLong(), in.getLong());
+    return new AppliedStateRow(applied, in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 
   public AppliedStateRow withApplied(EntryId entry) {
-    return new AppliedStateRow(entry, revision, compacted, hash);
+    return new AppliedStateRow(entry, revision, compacted, hash, writtenBytes);
   }
 }

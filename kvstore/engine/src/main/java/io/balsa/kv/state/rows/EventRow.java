@@ -108,11 +108,19 @@ public record EventRow(
     return isDelete || version % LINKS_MAX == 0;
   }
 
+  /** Returns the size of the encoded row, with which the event counts against the storage quota. */
+  public int rowBytes(Stamp stamp) {
+    int keyAt =
+        stamp.timeMillis() == 0
+            ? HEADER_BYTES
+            : USER_AT + stamp.user().getBytes(StandardCharsets.UTF_8).length;
+    return keyAt + key.size() + value.size();
+  }
+
   byte[] encode(Stamp stamp) {
     boolean isStamped = stamp.timeMillis() != 0;
     byte[] user = stamp.user().getBytes(StandardCharsets.UTF_8);
-    int keyAt = isStamped ? USER_AT + user.length : HEADER_BYTES;
-    ByteBuffer out = ByteBuffer.allocate(keyAt + key.size() + value.size());
+    ByteBuffer out = ByteBuffer.allocate(rowBytes(stamp));
     out.put((byte) ((isDelete ? DELETE : 0) | (isStamped ? STAMPED : 0)));
     out.putLong(prev.revision()).putInt(prev.sub());
     out.putLong(create).putLong(version).putLong(lease).putInt(key.size());

@@ -26,7 +26,7 @@ public final class Tables {
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
-   *   'M' | 'h'                                    ->  the revision before which history is removed (8)
+   *   'M' | 'h'                                    ->  the revision before which history is removed (8) | the size of all removed events (8)
    *   'M' | 'u'                                    ->  empty; exists while a batch is partly written  (UndoLog)
    *   'Z' | the key of another row                 ->  that row before the partly written batch       (UndoLog)
    *

@@ -3,6 +3,7 @@ package io.balsa.kv.state.store;
 import io.balsa.raft.storage.rocksdb.database.RefCount;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,24 @@ final class RocksStoreSnapshot implements StoreSnapshot {
     retain();
     try {
       return database.db().get(database.columns().of(key), readOptions, key);
+    } catch (RocksDBException e) {
+      throw failure(e);
+    } finally {
+      close();
+    }
+  }
+
+  @Override
+  public long valueBytes(Collection<byte[]> keys) {
+    retain();
+    try (ReadOptions uncached = new ReadOptions().setSnapshot(snapshot).setFillCache(false)) {
+      byte[] none = new byte[0];
+      long bytes = 0;
+      for (byte[] key : keys) {
+        int size = database.db().get(database.columns().of(key), uncached, key, none);
+        bytes += size == RocksDB.NOT_FOUND ? 0 : size;
+      }
+      return bytes;
     } catch (RocksDBException e) {
       throw failure(e);
     } finally {

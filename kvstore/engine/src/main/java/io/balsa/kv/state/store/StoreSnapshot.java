@@ -1,5 +1,7 @@
 package io.balsa.kv.state.store;
 
+import java.util.Collection;
+
 /**
  * The rows of a store at one point in time, readable on any thread until the last reference is released. A new snapshot
  * has one reference. Reading a released snapshot throws {@link IllegalStateException}.
@@ -16,6 +18,14 @@ public interface StoreSnapshot extends OrderedReader, AutoCloseable {
 
   /** Adds a reference that must be released with {@link #close}. Returns false if the snapshot is already freed. */
   boolean tryRetain();
+
+  /** Returns the total size of the values of those rows that exist. Adds nothing to the store's cache. */
+  default long valueBytes(Collection<byte[]> keys) {
+    return keys.stream()
+        .map(this::uncachedGet)
+        .mapToLong(row -> row == null ? 0 : row.length)
+        .sum();
+  }
 
   /** Releases a reference, and frees the snapshot if no reference remains. */
   @Override
