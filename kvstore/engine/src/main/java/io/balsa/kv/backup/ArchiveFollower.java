@@ -1,13 +1,12 @@
 package io.balsa.kv.backup;
 
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
-import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.model.Entry;
@@ -96,10 +95,9 @@ public final class ArchiveFollower {
   /** The revisions of an entry may be split among commands. Its other effects and its position go into the last one. */
   private void add(Entry entry, long revisionBefore) {
     for (long next = revisionBefore + 1; next <= replay.revision(); next++) {
-      RevisionEvents read =
-          source.events().read(next, KeyRange.ALL, false, 1, BATCH_BYTES).revisions().get(0);
-      FollowedRevision revision =
-          FollowedRevision.newBuilder().setRevision(next).addAllEvents(read.events()).build();
+      FollowedRevision.Builder read = FollowedRevision.newBuilder().setRevision(next);
+      source.events().forEach(next, next, EventFilter.ALL, read::addEvents);
+      FollowedRevision revision = read.build();
       reserve(revision.getSerializedSize());
       batch.addRevisions(revision);
     }

@@ -10,6 +10,7 @@ import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -23,8 +24,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 
@@ -327,8 +330,8 @@ final class WatchDispatcher {
         return;
       }
       try {
-        HistoryBatch history =
-            source.read(
+        WholeRevisions history =
+            readWhole(
                 position + 1,
                 KeyRange.ALL,
                 index.needsPrevKv(),
@@ -465,6 +468,25 @@ final class WatchDispatcher {
 
   // ---- history ----
 
+  private record WholeRevisions(List<RevisionEvents> revisions, long nextRevision) {}
+
+  private WholeRevisions readWhole(
+      long from, KeyRange range, boolean withPrev, int rowsMax, long bytesMax) {
+    Map<Long, List<Event>> read = new TreeMap<>();
+    HistoryPosition next = HistoryPosition.startOf(from);
+    do {
+      HistoryBatch batch =
+          source.read(next, Long.MAX_VALUE, EventFilter.of(range, withPrev), rowsMax, bytesMax);
+      for (Event event : batch.events()) {
+        read.computeIfAbsent(event.getKv().getModRevision(), key -> new ArrayList<>()).add(event);
+      }
+      next = batch.next();
+    } while (next.isInsideRevision());
+    List<RevisionEvents> revisions = new ArrayList<>();
+    read.forEach((revision, events) -> revisions.add(new RevisionEvents(revision, events)));
+    return new WholeRevisions(revisions, next.revision());
+  }
+
   void onHistoryMemory(WatchStream stream) {
     stream.memory().onHistoryReserved();
     scheduleHistory(stream);
@@ -499,10 +521,10 @@ final class WatchDispatcher {
   private void serveHistory(Watcher first) {
     Failpoints.at(KvFailpoint.WATCH_BEFORE_HISTORY);
     long from = first.nextRevision;
-    HistoryBatch history;
+    WholeRevisions history;
     try {
       history =
-          source.read(
+          readWhole(
               from,
               first.range,
               first.prevKv,

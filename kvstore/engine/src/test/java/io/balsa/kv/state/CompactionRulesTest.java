@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.CompactionResponse;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -50,8 +49,7 @@ class CompactionRulesTest {
         .isInstanceOf(KvException.class)
         .hasMessage(KvError.COMPACTED.text());
     assertThat(kv.get("a", 3).getVersion()).isEqualTo(2);
-    assertThatThrownBy(() -> kv.machine.events().read(2, KeyRange.ALL, true, 1, 1))
-        .isInstanceOf(HistoryCompactedException.class);
+    assertThatThrownBy(() -> kv.history(2)).isInstanceOf(HistoryCompactedException.class);
     assertThat(kv.history(3)).containsExactly("3 put a=3", "4 put a=4 was 3");
     assertThatThrownBy(() -> kv.machine.hashKv(2)).isInstanceOf(KvException.class);
   }

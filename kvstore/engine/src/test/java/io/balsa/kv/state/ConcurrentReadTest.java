@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.state.history.CompactionConfig;
-import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.raft.model.EntryId;
@@ -104,9 +102,8 @@ class ConcurrentReadTest {
 
   private static void readHistory(KvStateMachine machine, long from) {
     try {
-      HistoryBatch batch = machine.events().read(from, KeyRange.ALL, true, 100, 1 << 20);
       long expected = from;
-      for (RevisionEvents events : batch.revisions()) {
+      for (RevisionEvents events : Revisions.read(machine.events(), from, from + 99, true)) {
         assertThat(events.revision()).isGreaterThanOrEqualTo(expected);
         expected = events.revision() + 1;
       }

@@ -3,7 +3,6 @@ package io.balsa.kv.state;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Compare;
@@ -162,7 +161,7 @@ public final class KvFixture implements AutoCloseable {
 
   /** The history as text in order, such as "3 put a=1" and "4 del a". */
   List<String> history(long from) {
-    return machine.events().read(from, KeyRange.ALL, true, 1000, 1 << 20).revisions().stream()
+    return Revisions.read(machine.events(), from, Long.MAX_VALUE, true).stream()
         .flatMap(revision -> revision.events().stream().map(event -> show(revision, event)))
         .toList();
   }

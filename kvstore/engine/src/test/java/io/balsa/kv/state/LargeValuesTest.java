@@ -17,6 +17,7 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
@@ -80,7 +81,12 @@ final class LargeValuesTest {
     assertThat(deleted.getPrevKvsCount()).isZero();
     assertThat(listener.revisions).isEmpty();
     assertThat(listener.through).isEqualTo(before + 1);
-    assertThat(read(before + 1, false).get(0).events().size()).isEqualTo(MANY_KEYS);
+    assertThat(
+            Revisions.read(kv.machine.events(), before + 1, before + 1, false)
+                .get(0)
+                .events()
+                .size())
+        .isEqualTo(MANY_KEYS);
     assertThat(kv.value(key(0))).isEmpty();
   }
 
@@ -92,7 +98,7 @@ final class LargeValuesTest {
     kv.put("large", "after");
     kv.put("small", "after");
     assertThat(listener.withoutPrev).containsExactly(kv.revision() - 1, kv.revision());
-    Event replaced = read(kv.revision() - 1, true).get(0).events().get(0);
+    Event replaced = read(kv.revision() - 1, true).get(0);
     assertThat(replaced.getPrevKv().getValue().equals(KvFixture.bytes(LARGE))).isTrue();
   }
 
@@ -207,19 +213,24 @@ final class LargeValuesTest {
     }
     // Assertions on single properties, because AssertJ would print the whole list with its large
     // values.
-    List<RevisionEvents> bounded = read(from, true);
-    assertThat(bounded.size()).isEqualTo(4);
-    assertThat(bounded.get(0).events().get(0).hasPrevKv()).isTrue();
-    List<RevisionEvents> bare = read(from, false);
+    List<Event> bounded = read(from, true);
+    assertThat(bounded.size()).isEqualTo(3);
+    assertThat(bounded.get(0).hasPrevKv()).isTrue();
+    List<Event> bare = read(from, false);
     assertThat(bare.size()).isEqualTo(KEYS);
-    assertThat(bare.get(0).events().get(0).hasPrevKv()).isFalse();
+    assertThat(bare.get(0).hasPrevKv()).isFalse();
   }
 
-  private List<RevisionEvents> read(long from, boolean withPrev) {
+  private List<Event> read(long from, boolean withPrev) {
     return kv.machine
         .events()
-        .read(from, KeyRange.ALL, withPrev, KEYS, 4 * VALUE_BYTES)
-        .revisions();
+        .read(
+            HistoryPosition.startOf(from),
+            Long.MAX_VALUE,
+            EventFilter.of(KeyRange.ALL, withPrev),
+            KEYS,
+            4 * VALUE_BYTES)
+        .events();
   }
 
   private void fill() {

@@ -14,6 +14,7 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
 import io.balsa.kv.state.mvcc.RevisionEvents;
@@ -186,20 +187,26 @@ final class ModelRun implements ApplyListener {
     if (from < model.compacted) {
       long tooOld = from;
       assertThatExceptionOfType(HistoryCompactedException.class)
-          .isThrownBy(() -> machine.events().read(tooOld, range, true, 1, 1))
+          .isThrownBy(() -> Revisions.read(machine.events(), tooOld, tooOld, true))
           .matches(e -> e.compactedRevision() == model.compacted);
       from = model.compacted;
     }
     TreeMap<Long, List<Event>> read = new TreeMap<>();
-    long next = from;
-    while (next <= model.revision) {
-      HistoryBatch batch = machine.events().read(next, range, true, 1 + random.below(4), 60);
-      for (RevisionEvents events : batch.revisions()) {
-        assertThat(events.revision()).isGreaterThanOrEqualTo(next).isLessThan(batch.nextRevision());
-        read.put(events.revision(), events.events());
+    HistoryPosition next = HistoryPosition.startOf(from);
+    while (next.revision() <= model.revision) {
+      HistoryBatch batch =
+          machine
+              .events()
+              .read(next, Long.MAX_VALUE, EventFilter.of(range, true), 1 + random.below(8), 1200);
+      for (Event event : batch.events()) {
+        read.computeIfAbsent(event.getKv().getModRevision(), at -> new ArrayList<>()).add(event);
       }
-      assertThat(batch.nextRevision()).isGreaterThan(next);
-      next = batch.nextRevision();
+      assertThat(batch.bytes() <= 1200 || batch.events().size() == 1).isTrue();
+      assertThat(batch.next()).isGreaterThan(next);
+      if (batch.next().isInsideRevision()) {
+        assertThat(batch.next().revision()).isEqualTo(next.revision());
+      }
+      next = batch.next();
     }
     assertThat(read).as("from %d %s", from, range).isEqualTo(model.historyFrom(from, key, end));
   }

@@ -1,10 +1,10 @@
 package io.balsa.kv.watch;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -145,29 +145,43 @@ final class FakeHistory implements EventSource {
 
   @Override
   public synchronized HistoryBatch read(
-      long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax) {
+      HistoryPosition from, long throughRevision, EventFilter filter, int rowsMax, long bytesMax) {
     reads++;
     beforeRead.run();
     if (readFailure != null) {
       throw readFailure;
     }
-    if (fromRevision < compacted) {
-      throw new HistoryCompactedException(fromRevision, compacted);
+    if (from.revision() < compacted) {
+      throw new HistoryCompactedException(from.revision(), compacted);
     }
-    List<RevisionEvents> read = new ArrayList<>();
+    List<Event> read = new ArrayList<>();
     long bytes = 0;
-    long revision = Math.max(fromRevision, 2);
-    while (revision <= currentRevision() && read.size() < revisionsMax && bytes < bytesMax) {
-      RevisionEvents events = revisions.get((int) revision - 2);
-      List<Event> inRange =
-          events.events().stream().filter(event -> range.contains(keyOf(event))).toList();
-      if (!inRange.isEmpty()) {
-        read.add(new RevisionEvents(revision, inRange));
-        bytes += HubInbox.sizeOf(events);
+    int rows = 0;
+    long revision = Math.max(from.revision(), 2);
+    for (; revision <= Math.min(throughRevision, currentRevision()); revision++) {
+      List<Event> events = revisions.get((int) revision - 2).events();
+      boolean isFirst = revision == from.revision();
+      int complete = read.size();
+      for (int sub = isFirst ? from.sub() : 0; sub < events.size(); sub++) {
+        List<Event> selected = select(events.get(sub), filter);
+        bytes += RevisionEvents.sizeOf(selected);
+        if (++rows > rowsMax || (bytes > bytesMax && !read.isEmpty())) {
+          return isFirst
+              ? new HistoryBatch(read, new HistoryPosition(revision, sub))
+              : new HistoryBatch(read.subList(0, complete), HistoryPosition.startOf(revision));
+        }
+        read.addAll(selected);
       }
-      revision++;
     }
-    return new HistoryBatch(read, revision);
+    return new HistoryBatch(read, HistoryPosition.startOf(revision));
+  }
+
+  private static List<Event> select(Event event, EventFilter filter) {
+    return switch (filter.select(keyOf(event), event.getType())) {
+      case NONE -> List.of();
+      case EVENT -> List.of(event.toBuilder().clearPrevKv().build());
+      case EVENT_WITH_PREV_KV -> List.of(event);
+    };
   }
 
   synchronized List<Long> keptRevisions() {

@@ -2,7 +2,6 @@ package io.balsa.kv.watch;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -11,9 +10,9 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.kv.state.Revisions;
 import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.history.EventSource;
-import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.model.Entry;
@@ -65,8 +64,7 @@ final class StateMachineTestStore implements TestStore {
 
   /** Adds the previous values, which can't be compacted yet. */
   private RevisionEvents withPrevKvs(RevisionEvents events) {
-    HistoryBatch read = leader.events().read(events.revision(), KeyRange.ALL, true, 1, 1);
-    return read.revisions().get(0);
+    return Revisions.read(leader.events(), events.revision(), events.revision(), true).get(0);
   }
 
   @Override

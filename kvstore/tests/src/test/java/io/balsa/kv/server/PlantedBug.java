@@ -1,7 +1,6 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.model.CommandCodec;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.Replica;
@@ -10,6 +9,7 @@ import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.RevisionLossBug;
 import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.history.HistoryBatch;
 import io.balsa.kv.state.history.HistoryCompactedException;
@@ -200,11 +200,20 @@ enum PlantedBug implements MemberEnvironment {
 
     @Override
     public HistoryBatch read(
-        long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax) {
+        HistoryPosition from,
+        long throughRevision,
+        EventFilter filter,
+        int rowsMax,
+        long bytesMax) {
       try {
-        return events.read(fromRevision, range, withPrev, revisionsMax, bytesMax);
+        return events.read(from, throughRevision, filter, rowsMax, bytesMax);
       } catch (HistoryCompactedException compacted) {
-        return events.read(compacted.compactedRevision(), range, withPrev, revisionsMax, bytesMax);
+        return events.read(
+            HistoryPosition.startOf(compacted.compactedRevision()),
+            Math.max(throughRevision, compacted.compactedRevision()),
+            filter,
+            rowsMax,
+            bytesMax);
       }
     }
   }

@@ -13,7 +13,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.AuthState;
-import io.balsa.kv.state.history.HistoryBatch;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.Membership;
 import java.util.Locale;
@@ -66,15 +66,14 @@ final class EntryEffects implements ArchiveReplay.Listener {
   private void readEvents(KvCommand command, long revisionBefore, Consumer<Change> out) {
     boolean endsLease = command.hasLeaseExpire() || command.hasLeaseRevoke();
     String cause = endsLease ? action(command) : "";
-    for (long next = revisionBefore + 1; next <= state.events().currentRevision(); ) {
-      HistoryBatch batch = state.events().read(next, keys.orElse(KeyRange.ALL), false, 1, 1);
-      for (var revision : batch.revisions()) {
-        for (Event event : revision.events()) {
-          out.accept(ofKey(event).at(revision.revision()).with("cause", cause));
-        }
-      }
-      next = batch.nextRevision();
-    }
+    state
+        .events()
+        .forEach(
+            revisionBefore + 1,
+            Long.MAX_VALUE,
+            EventFilter.of(keys.orElse(KeyRange.ALL), false),
+            event ->
+                out.accept(ofKey(event).at(event.getKv().getModRevision()).with("cause", cause)));
   }
 
   private static Change ofKey(Event event) {

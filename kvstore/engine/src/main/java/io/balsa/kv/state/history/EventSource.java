@@ -1,9 +1,10 @@
 package io.balsa.kv.state.history;
 
-import io.balsa.kv.model.KeyRange;
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.rows.HistoryPosition;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,18 +25,33 @@ public interface EventSource {
   AuthState auth();
 
   /**
-   * Reads events in log order. A revision is never split, so the first revision is returned completely even if it
-   * exceeds the limits. A read also stops after it has skipped many events outside the range, and may then return no
-   * revisions. The caller must continue from {@link HistoryBatch#nextRevision} until that value is higher than
-   * {@link #currentRevision}.
+   * Reads a bounded batch of events in log order. The batch ends inside a revision only if that is the revision of
+   * {@code from}. It may be empty. The caller continues at {@link HistoryBatch#next}.
    *
-   * @param withPrev whether events contain {@code prev_kv}, which requires one additional read per event
-   * @param bytesMax the size limit for keys, values and previous values; the batch ends with the revision that reaches
-   *     it
-   * @throws HistoryCompactedException if {@code fromRevision} is older than the compacted revision
+   * @param throughRevision the last revision to read; may be in the future
+   * @param rowsMax the maximum number of events to visit, selected or not, which limits the duration
+   * @param bytesMax the maximum {@link HistoryBatch#bytes}. Only a batch with a single event exceeds it
+   * @throws HistoryCompactedException if {@code from} is older than the compacted revision
    */
   HistoryBatch read(
-      long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax);
+      HistoryPosition from, long throughRevision, EventFilter filter, int rowsMax, long bytesMax);
+
+  /**
+   * Passes the events of the existing revisions in an inclusive range to an action, with one small batch in memory at a
+   * time. The action may block.
+   *
+   * @throws HistoryCompactedException if a compaction has overtaken the read
+   */
+  default void forEach(
+      long fromRevision, long throughRevision, EventFilter filter, Consumer<Event> action) {
+    long last = Math.min(throughRevision, currentRevision());
+    HistoryPosition next = HistoryPosition.startOf(fromRevision);
+    while (next.revision() <= last) {
+      HistoryBatch batch = read(next, last, filter, Integer.MAX_VALUE, 256 << 10);
+      batch.events().forEach(action);
+      next = batch.next();
+    }
+  }
 
   /** Reads the version that the event at this position wrote. Returns null if a compaction has removed the version. */
   @Nullable KeyValue readVersion(HistoryPosition position);

@@ -1,18 +1,23 @@
 package io.balsa.kv.state.history;
 
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.state.mvcc.RevisionEvents;
+import io.balsa.kv.state.rows.HistoryPosition;
 import java.util.List;
 
 /**
  * A contiguous part of the history. Immutable and thread-safe.
  *
- * @param revisions the revisions with events in the requested key range, in ascending order. Each revision contains all
- *     of its events in that range
- * @param nextRevision the revision at which the next read must start; the current revision plus one if this batch
- *     reaches the end of the history
+ * @param events the selected events in log order. An event's revision is the mod revision of its {@code kv}
+ * @param next the position at which the next read must start
  */
-public record HistoryBatch(List<RevisionEvents> revisions, long nextRevision) {
+public record HistoryBatch(List<Event> events, HistoryPosition next) {
   public HistoryBatch {
-    revisions = List.copyOf(revisions);
+    events = List.copyOf(events);
+  }
+
+  /** Returns the estimated heap size of the events. */
+  public long bytes() {
+    return RevisionEvents.sizeOf(events);
   }
 }

@@ -1,9 +1,10 @@
 package io.balsa.kv.state.history;
 
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.Event.EventType;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.history.EventFilter.Selection;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.EventRow;
@@ -19,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the published history in log order. */
 public final class HistoryReader implements EventSource {
-  /** The maximum number of rows per read, so that a search for rare events doesn't occupy the thread for long. */
-  private static final int SCANNED_ROWS_MAX = 20_000;
+  /** The maximum size of the rows that a read skips, so that a search for rare events doesn't occupy the thread. */
+  private static final long SKIPPED_BYTES_MAX = 16 << 20;
 
   private final StatePublisher publisher;
 
@@ -45,12 +46,12 @@ public final class HistoryReader implements EventSource {
 
   @Override
   public HistoryBatch read(
-      long fromRevision, KeyRange range, boolean withPrev, int revisionsMax, long bytesMax) {
-    if (revisionsMax < 1) {
-      throw new IllegalArgumentException("revisionsMax must be positive: " + revisionsMax);
+      HistoryPosition from, long throughRevision, EventFilter filter, int rowsMax, long bytesMax) {
+    if (rowsMax < 1) {
+      throw new IllegalArgumentException("rowsMax must be positive: " + rowsMax);
     }
     return publisher.read(
-        now -> new Scan(now, range, withPrev).read(fromRevision, revisionsMax, bytesMax));
+        now -> new Scan(now, filter, bytesMax).read(from, throughRevision, rowsMax));
   }
 
   @Override
@@ -69,70 +70,71 @@ public final class HistoryReader implements EventSource {
 
   private static final class Scan {
     private final PublishedState now;
-    private final KeyRange range;
-    private final boolean withPrev;
-    private final List<RevisionEvents> revisions = new ArrayList<>();
-    private List<Event> events = new ArrayList<>();
-    private long revision;
+    private final EventFilter filter;
+    private final long bytesMax;
+    private final List<Event> events = new ArrayList<>();
     private long bytes;
-    private int rows;
+    private long skippedBytes;
 
-    Scan(PublishedState now, KeyRange range, boolean withPrev) {
+    Scan(PublishedState now, EventFilter filter, long bytesMax) {
       this.now = now;
-      this.range = range;
-      this.withPrev = withPrev;
+      this.filter = filter;
+      this.bytesMax = bytesMax;
     }
 
-    HistoryBatch read(long fromRevision, int revisionsMax, long bytesMax) {
+    HistoryBatch read(HistoryPosition from, long throughRevision, int rowsMax) {
       AppliedStateRow state = now.state();
-      if (fromRevision < state.compacted()) {
-        throw new HistoryCompactedException(fromRevision, state.compacted());
+      if (from.revision() < state.compacted()) {
+        throw new HistoryCompactedException(from.revision(), state.compacted());
       }
-      Span span = Tables.log(Math.max(1, fromRevision), 0, state.revision());
+      long last = Math.min(throughRevision, state.revision());
+      if (from.revision() > last) {
+        return new HistoryBatch(events, from);
+      }
+      Span span = Tables.log(Math.max(1, from.revision()), from.sub(), last);
       try (StoreCursor cursor = now.snapshot().cursor(span.fromKey(), span.toKey(), Direction.UP)) {
-        while (cursor.next()) {
-          long next = Tables.logRevision(cursor.key());
-          if (next != revision) {
-            finishRevision();
-            if (revisions.size() >= revisionsMax || bytes >= bytesMax || rows >= SCANNED_ROWS_MAX) {
-              return new HistoryBatch(revisions, next);
-            }
-            revision = next;
+        for (int rows = 0; cursor.next(); rows++) {
+          HistoryPosition at = Tables.logPosition(cursor.key());
+          boolean isFull = rows >= rowsMax || skippedBytes >= SKIPPED_BYTES_MAX;
+          if (isFull || !tryAdd(cursor.value(), at.revision())) {
+            return at.revision() == from.revision()
+                ? new HistoryBatch(events, at)
+                : endBefore(at.revision());
           }
-          add(cursor);
         }
       }
-      finishRevision();
-      return new HistoryBatch(revisions, Math.max(fromRevision, state.revision() + 1));
+      return new HistoryBatch(events, HistoryPosition.startOf(last + 1));
     }
 
-    private void add(StoreCursor cursor) {
-      rows++;
-      EventRow row = EventRow.decode(cursor.value());
-      if (range.contains(Bytes.wrap(row.key().toByteArray()))) {
-        events.add(toEvent(row));
-        bytes += row.key().size() + row.value().size();
+    private HistoryBatch endBefore(long revision) {
+      events.removeIf(event -> event.getKv().getModRevision() == revision);
+      return new HistoryBatch(events, HistoryPosition.startOf(revision));
+    }
+
+    /** Returns false if the event is selected and doesn't fit. */
+    private boolean tryAdd(byte[] encoded, long revision) {
+      EventRow row = EventRow.decode(encoded);
+      EventType type = row.isDelete() ? EventType.DELETE : EventType.PUT;
+      Selection selection = filter.select(Bytes.wrap(row.key().toByteArray()), type);
+      if (selection == Selection.NONE) {
+        skippedBytes += encoded.length;
+        return true;
       }
+      Event event = toEvent(row, revision, selection == Selection.EVENT_WITH_PREV_KV);
+      bytes += RevisionEvents.sizeOf(event);
+      return (events.isEmpty() || bytes <= bytesMax) && events.add(event);
     }
 
     /** Events of the compacted revision have no {@code prev_kv}: the previous versions may have been removed. */
-    private Event toEvent(EventRow row) {
+    private Event toEvent(EventRow row, long revision, boolean withPrev) {
       Event.Builder event = row.toEvent(revision);
       if (withPrev && revision > now.state().compacted()) {
         KeyValue replaced = now.reader().prevKv(row, revision);
         if (replaced != null) {
-          bytes += replaced.getKey().size() + replaced.getValue().size();
           event.setPrevKv(replaced);
         }
       }
       return event.build();
-    }
-
-    private void finishRevision() {
-      if (!events.isEmpty()) {
-        revisions.add(new RevisionEvents(revision, events));
-        events = new ArrayList<>();
-      }
     }
   }
 }

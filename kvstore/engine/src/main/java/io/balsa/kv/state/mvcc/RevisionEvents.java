@@ -1,6 +1,7 @@
 package io.balsa.kv.state.mvcc;
 
 import io.balsa.kv.proto.Event;
+import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.raft.invariant.Invariant;
 import java.util.List;
@@ -19,6 +20,9 @@ import java.util.List;
  */
 public record RevisionEvents(
     long revision, List<Event> events, List<HistoryPosition> omittedPrevKvs) {
+  /** The heap size of a version's objects and of the header of its row. */
+  private static final long VERSION_OVERHEAD_BYTES = 256;
+
   public RevisionEvents {
     events = List.copyOf(events);
     omittedPrevKvs = List.copyOf(omittedPrevKvs);
@@ -28,6 +32,23 @@ public record RevisionEvents(
   /** Creates a revision whose events need no further values. */
   public RevisionEvents(long revision, List<Event> events) {
     this(revision, events, List.of());
+  }
+
+  /** Returns the estimated heap size of events in bytes, which exceeds their encoded size. */
+  public static long sizeOf(List<Event> events) {
+    long bytes = 0;
+    for (Event event : events) {
+      bytes += sizeOf(event);
+    }
+    return bytes;
+  }
+
+  public static long sizeOf(Event event) {
+    return sizeOf(event.getKv()) + (event.hasPrevKv() ? sizeOf(event.getPrevKv()) : 0);
+  }
+
+  private static long sizeOf(KeyValue version) {
+    return VERSION_OVERHEAD_BYTES + version.getKey().size() + version.getValue().size();
   }
 
   /** Returns the position of the {@code prev_kv} that an event lacks, or {@link HistoryPosition#NONE}. */

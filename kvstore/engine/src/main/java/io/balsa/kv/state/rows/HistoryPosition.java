@@ -5,6 +5,16 @@ public record HistoryPosition(long revision, int sub) implements Comparable<Hist
   /** The position before all events. */
   public static final HistoryPosition NONE = new HistoryPosition(0, 0);
 
+  /** Returns the position of a revision's first event. */
+  public static HistoryPosition startOf(long revision) {
+    return new HistoryPosition(revision, 0);
+  }
+
+  /** Returns whether events of the same revision precede this position. */
+  public boolean isInsideRevision() {
+    return sub > 0;
+  }
+
   public boolean isNone() {
     return revision == 0;
   }

@@ -1,12 +1,12 @@
 package io.balsa.kv.simulator.history;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.RequestModel;
+import io.balsa.kv.state.Revisions;
 import io.balsa.kv.state.history.EventSource;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
@@ -87,7 +87,7 @@ public final class History {
   /** Listeners don't receive the events of large revisions. */
   private void readThrough(long last, EventSource source) {
     while (revision() < last) {
-      append(source.read(revision() + 1, KeyRange.ALL, false, 1, 1).revisions().get(0));
+      append(Revisions.read(source, revision() + 1, revision() + 1, false).get(0));
     }
   }
 

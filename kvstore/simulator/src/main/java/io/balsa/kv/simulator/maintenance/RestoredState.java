@@ -1,13 +1,13 @@
 package io.balsa.kv.simulator.maintenance;
 
 import com.google.protobuf.ByteString;
-import io.balsa.kv.model.KeyRange;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.simulator.history.History;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
+import io.balsa.kv.state.Revisions;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.List;
@@ -74,7 +74,7 @@ final class RestoredState {
     for (long revision = oldest + 1; revision <= newest; revision++) {
       compare(
           "the events",
-          state.events().read(revision, KeyRange.ALL, true, 1, 1).revisions(),
+          Revisions.read(state.events(), revision, revision, true),
           List.of(new RevisionEvents(revision, history.events(revision))));
     }
   }
