@@ -35,7 +35,7 @@ public record ProcessRef(long pid, Instant started) {
   }
 
   /** Returns the CPU time that the process has used; zero if it has exited or the system doesn't report it. */
-  Duration cpuTime() {
+  public Duration cpuTime() {
     return live().flatMap(process -> process.info().totalCpuDuration()).orElse(Duration.ZERO);
   }
 
