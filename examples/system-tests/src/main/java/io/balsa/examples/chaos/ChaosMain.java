@@ -5,6 +5,8 @@ import io.balsa.examples.chaos.cluster.LockServer;
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
 import io.balsa.examples.chaos.fault.LibraryContext;
+import io.balsa.examples.chaos.limits.LimitsPlan;
+import io.balsa.examples.chaos.limits.LimitsRun;
 import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.process.HarnessException;
@@ -69,6 +71,19 @@ public final class ChaosMain implements Callable<Integer> {
   private WorkloadKind workload = WorkloadKind.REGISTER;
 
   @Option(
+      names = "--loads",
+      paramLabel = "LIST",
+      split = ",",
+      description = "Comma-separated kinds of load of the workload limits (default: all).")
+  private List<String> loads = List.of("all");
+
+  @Option(
+      names = "--first-round",
+      paramLabel = "N",
+      description = "Skip the earlier rounds of the workload limits (default: 1).")
+  private int firstRound = 1;
+
+  @Option(
       names = "--clients",
       paramLabel = "N",
       description = "The number of clients (default: 12).")
@@ -128,6 +143,10 @@ public final class ChaosMain implements Callable<Integer> {
   @Override
   public Integer call() {
     PrintWriter writer = command.commandLine().getOut();
+    if (workload == WorkloadKind.LIMITS) {
+      return runLimits(writer);
+    }
+    refuseOptions("--loads", "--first-round");
     if (listFaults) {
       Faults.all().forEach(f -> writer.printf("%-15s %s%n", f.name(), f.meaning()));
       return 0;
@@ -164,18 +183,50 @@ public final class ChaosMain implements Callable<Integer> {
     writer.println(plan.replay());
     boolean terminal = Boolean.getBoolean("balsa.terminal");
     ChaosReport report = ChaosRun.run(plan, server(dir), new Progress(writer, terminal));
-    String text = report.toString();
+    return report(writer, dir, plan.replay(), report.toString(), report.passed());
+  }
+
+  private int runLimits(PrintWriter writer) {
+    if (listFaults) {
+      LimitsPlan.faultMeanings()
+          .forEach((name, meaning) -> writer.printf("%-15s %s%n", name, meaning));
+      return 0;
+    }
+    refuseOptions("--clients", "--rate", "--failpoints", "--tls", "--bug");
+    atLeast("--nodes", nodes, 3);
+    atLeast("--first-round", firstRound, 1);
+    LimitsPlan plan;
+    try {
+      plan = new LimitsPlan(minutes, nodes, seed, loads, faults, firstRound);
+    } catch (HarnessException invalid) {
+      throw usageError(String.valueOf(invalid.getMessage()));
+    }
+    Path dir = directory();
+    writer.println(plan.replay());
+    LimitsRun.Report report = LimitsRun.run(plan, ServerProgram.balsa(), dir, writer);
+    return report(writer, dir, plan.replay(), report.text(), report.passed());
+  }
+
+  private void refuseOptions(String... options) {
+    for (String option : options) {
+      if (command.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw usageError("this workload doesn't support " + option);
+      }
+    }
+  }
+
+  private int report(PrintWriter writer, Path dir, String replay, String text, boolean passed) {
     writer.println();
     writer.print(text);
-    write(dir.resolve("report.txt"), plan.replay() + "\n\n" + text);
+    write(dir.resolve("report.txt"), replay + "\n\n" + text);
     writer.println();
-    writer.println(report.passed() ? "PASSED" : "FAILED. Repeat with: " + plan.replay());
-    if (out == null && report.passed()) {
+    writer.println(passed ? "PASSED" : "FAILED. Repeat with: " + replay);
+    if (out == null && passed) {
       Trees.delete(dir);
     } else {
       writer.println("histories, report and logs: " + dir);
     }
-    return report.passed() ? 0 : 1;
+    return passed ? 0 : 1;
   }
 
   private ServerProgram server(Path dir) {

@@ -30,7 +30,9 @@ enum WorkloadKind {
   /** The workload of {@link #REGISTER}, combined with frequent membership changes. */
   MEMBERSHIP,
   /** The library's locks instead of the store; see {@link LibraryRun}. */
-  LIBRARY;
+  LIBRARY,
+  /** Extreme sizes and exhausted resources; see {@link io.balsa.examples.chaos.limits.LimitsRun}. */
+  LIMITS;
 
   /** How long a lease may outlive its TTL. Elections prolong leases, because a new leader can restart a TTL. */
   private static final long LEASE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -43,7 +45,7 @@ enum WorkloadKind {
       case LEASE -> new LeaseWorkload();
       case LOCK -> new LockWorkload();
       case KUBERNETES -> new KubernetesWorkload();
-      case LIBRARY -> throw new IllegalStateException("not a workload of the store");
+      case LIBRARY, LIMITS -> throw new IllegalStateException(this + " has its own clients");
     };
   }
 
@@ -57,7 +59,7 @@ enum WorkloadKind {
       case REGISTER, TXN, WATCH, MEMBERSHIP -> List.of(LinearizabilityCheck.check(operations));
       case LEASE ->
           List.of(LeaseChecker.check(operations, eventHistory, nowNanos, LEASE_GRACE_NANOS));
-      case LIBRARY -> List.of();
+      case LIBRARY, LIMITS -> List.of();
       case LOCK -> List.of(LockChecker.check(operations, eventHistory));
       case KUBERNETES ->
           List.of(

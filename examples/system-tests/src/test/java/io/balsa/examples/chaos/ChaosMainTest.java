@@ -7,6 +7,7 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,12 +25,19 @@ final class ChaosMainTest {
         "--clients=0     | --clients must be at least 1, not 0",
         "--rate=-1       | --rate must be at least 1, not -1",
         "--faults=typhus | unknown fault 'typhus'",
-        "--workload=none | --workload"
+        "--workload=none | --workload",
+        "--loads=keys    | doesn't support --loads",
+        "--workload=limits --tls | doesn't support --tls",
+        "--workload=limits --faults=ring | unknown fault 'ring'",
+        "--workload=limits --nodes=2 | --nodes must be at least 3"
       })
   void rejectsInvalidOptionsWithoutCreatingFiles(String option, String message) {
     StringWriter out = new StringWriter();
     Path run = dir.resolve("run");
-    int code = ChaosMain.execute(new PrintWriter(out, true), option, "--out", run.toString());
+    String[] args =
+        Stream.concat(Stream.of(option.split(" ")), Stream.of("--out=" + run))
+            .toArray(String[]::new);
+    int code = ChaosMain.execute(new PrintWriter(out, true), args);
     assertThat(code).as(out.toString()).isEqualTo(2);
     assertThat(out.toString()).contains(message);
     assertThat(run).doesNotExist();

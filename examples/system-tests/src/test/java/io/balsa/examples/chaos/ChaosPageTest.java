@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.examples.chaos.fault.Fault;
 import io.balsa.examples.chaos.fault.Faults;
+import io.balsa.examples.chaos.limits.LimitsPlan;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.failpoint.Failpoint;
@@ -40,6 +41,9 @@ final class ChaosPageTest {
         Faults.all().stream().map(Fault::name).map(name -> "`" + name + "`").toList();
     assertThat(names).doesNotHaveDuplicates();
     assertThat(page()).contains(names);
+    assertThat(page())
+        .contains(
+            LimitsPlan.faultMeanings().keySet().stream().map(name -> "`" + name + "`").toList());
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.balsa.examples.chaos.fault;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.HarnessException;
 import io.balsa.kv.testkit.process.Programs;
 import io.balsa.kv.testkit.process.Trees;
 import java.io.IOException;
@@ -11,14 +12,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Small file systems for members' data, so that a fault can fill them. Unmounted on close and when this JVM exits. */
+/** Small file systems for members' data, so that a fault can fill or freeze them. Unmounted on close and when this JVM exits. */
 public final class Mounts implements AutoCloseable {
   private static final String SIZE = "size=256m";
 
   private final List<Path> mounted = new ArrayList<>();
   private final ExitHook exitHook = new ExitHook("unmount-chaos", this::unmountAll);
 
-  private Mounts() {}
+  private boolean closed;
+
+  public Mounts() {
+    exitHook.register();
+  }
 
   /** Mounts a file system for the last initial member if a fault needs it. Must run before the member starts. */
   public static Mounts mount(Cluster cluster, List<Fault> faults) {
@@ -26,7 +31,6 @@ public final class Mounts implements AutoCloseable {
     if (!faults.contains(DiskFaults.FULL_DISK)) {
       return mounts;
     }
-    mounts.exitHook.register();
     List<ClusterMember> initial = cluster.members();
     Path dir = Trees.create(initial.get(initial.size() - 1).dataDir());
     if (Programs.onPath("mount").isPresent()
@@ -35,6 +39,60 @@ public final class Mounts implements AutoCloseable {
       mounts.mounted.add(dir);
     }
     return mounts;
+  }
+
+  /**
+   * Mounts a new ext4 file system, which, unlike tmpfs, can be frozen. Its sparse image remains next to the directory.
+   *
+   * @param size such as {@code 1G}
+   */
+  public synchronized void mountImage(Path dir, String size) {
+    if (closed) {
+      throw new HarnessException("interrupted");
+    }
+    String image = Trees.create(dir) + ".img";
+    run("mkfs.ext4", "-q", "-m0", image, size);
+    mounted.add(dir); // Ctrl-C can end the command after it has mounted the image.
+    run("mount", "-o", "loop,nobarrier,noinit_itable", image, dir.toString());
+  }
+
+  /** Blocks all writes to one of these file systems. Returns the action that ends this. */
+  public synchronized Runnable freeze(Path dir) {
+    requireOwn(dir);
+    run("fsfreeze", "--freeze", dir.toString());
+    return () -> thaw(dir);
+  }
+
+  /** Fills one of these file systems, except for some bytes. Returns the action that ends this. */
+  public synchronized Runnable fill(Path dir, long freeBytes) {
+    requireOwn(dir);
+    Path ballast = dir.resolve("ballast");
+    long bytes = dir.toFile().getUsableSpace() - freeBytes;
+    // If the member takes some of the space first, the command fails, but keeps the rest.
+    var unused =
+        ExternalTools.succeeds(
+            List.of("fallocate", "-l", Long.toString(bytes), ballast.toString()));
+    if (ballast.toFile().length() < bytes / 2) {
+      throw new HarnessException("fallocate can't fill " + dir);
+    }
+    return () -> Trees.delete(ballast);
+  }
+
+  /** Without its mount, a directory belongs to a file system of the machine. */
+  private void requireOwn(Path dir) {
+    if (!mounted.contains(dir) || !isMounted(dir)) {
+      throw new HarnessException(dir + " isn't a file system of this run");
+    }
+  }
+
+  private synchronized void thaw(Path dir) {
+    if (isMounted(dir) && Programs.onPath("fsfreeze").isPresent()) {
+      var unused = ExternalTools.succeeds(List.of("fsfreeze", "--unfreeze", dir.toString()));
+    }
+  }
+
+  private static void run(String program, String... arguments) {
+    var unused = Programs.run(Programs.requireOnPath(program), List.of(arguments));
   }
 
   /** Returns the members whose data is on a separate file system. */
@@ -57,7 +115,9 @@ public final class Mounts implements AutoCloseable {
   }
 
   private synchronized void unmountAll() {
+    closed = true;
     for (Path dir : mounted) {
+      thaw(dir); // Otherwise, even a killed member couldn't exit.
       // A lazy unmount succeeds even while a member is still exiting.
       var unused = ExternalTools.succeeds(List.of("umount", "-l", dir.toString()));
     }

@@ -83,7 +83,7 @@ public final class MassDelete implements Callable<Integer> {
     try (Cluster cluster = builder.flags(flags).start();
         Testbed testbed = new Testbed(cluster)) {
       narrator.step("start", "%s; heap %s; files in %s", cluster, heap, cluster.dir());
-      Optional<String> violation = testbed.firstViolation(() -> run(testbed));
+      Optional<String> violation = testbed.firstViolation(() -> run(testbed), () -> "");
       if (violation.isPresent()) {
         cluster.keepFiles();
         narrator.say(cluster.logs());

@@ -20,6 +20,7 @@ import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.LogTail;
 import io.balsa.kv.testkit.process.Repeater;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -39,8 +40,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A running cluster with its clients and background checks. The first violation ends the run. Thread-safe. */
@@ -81,8 +84,8 @@ final class Testbed implements AutoCloseable {
     require(member.isRunning(), "%s exited with code %d", member, member.exitCode().orElse(0));
   }
 
-  /** Runs the steps on another thread, and returns when they are complete or at the first violation. */
-  Optional<String> firstViolation(Runnable steps) {
+  /** Runs the steps on another thread, and returns when they are complete or at the first violation, with its context. */
+  Optional<String> firstViolation(Runnable steps, Supplier<String> context) {
     var unused =
         start(
             "steps",
@@ -90,10 +93,19 @@ final class Testbed implements AutoCloseable {
               steps.run();
               violation.complete(Optional.empty());
             });
-    Optional<String> first = Await.done(violation);
+    Optional<String> first = Await.done(violation).map(text -> text + context.get());
     // Ctrl-C also reaches the members, which may exit before the cluster is closed.
     cluster.runFor(first.isPresent() ? PAUSE : Duration.ZERO);
-    return first;
+    return first.map(text -> text + exits());
+  }
+
+  private String exits() {
+    return cluster.members().stream()
+        .filter(member -> !member.isRunning())
+        .map(
+            member ->
+                "\n  " + member.name() + " has exited: " + LogTail.latestMessage(member.logFile()))
+        .collect(Collectors.joining());
   }
 
   /** Runs the task on its own thread. An exception is a violation, and fails the future. */
@@ -212,6 +224,19 @@ final class Testbed implements AutoCloseable {
         cluster.runFor(PAUSE);
       }
     }
+  }
+
+  /** Repeats a call until it succeeds, or until its error says that an earlier attempt has. */
+  void ensure(String what, String errorIfDone, Consumer<MemberCalls> call) {
+    retry(
+        what,
+        member -> {
+          Status status = attempt(() -> call.accept(member));
+          if (!status.isOk() && !String.valueOf(status.getDescription()).contains(errorIfDone)) {
+            throw status.asRuntimeException();
+          }
+          return status;
+        });
   }
 
   /** Reconnects, and logs in again if the member has forgotten the token. */

@@ -1,0 +1,59 @@
+package io.balsa.examples.chaos.limits;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Draws the sizes and choices of one load or fault, and describes them. Only {@link #toString} is thread-safe. */
+final class Draw {
+  private final String kind;
+  private final SplittableRandom random;
+  private final List<String> drawn = new CopyOnWriteArrayList<>();
+
+  Draw(String kind, SplittableRandom random) {
+    this.kind = kind;
+    this.random = random;
+  }
+
+  /**
+   * Returns a number from 1 to {@code max}, log-uniformly. Every third draw uses only the last two octaves, where the
+   * limits are, because a run has too few draws to reach them otherwise.
+   */
+  int size(String name, int max) {
+    double min = random.nextInt(3) == 0 ? Math.max(1, max / 4) : 1;
+    int size = (int) (min * Math.pow((Math.max(1, max) + 1) / min, random.nextDouble()));
+    drawn.add(name + "=" + size);
+    return size;
+  }
+
+  /** Like {@link #size(String, int)}, for a factor of a product that must not exceed {@code total}. */
+  int size(String name, int max, long total, long otherFactors) {
+    return size(name, (int) Math.min(max, total / otherFactors));
+  }
+
+  /** Returns true half of the time. */
+  boolean flag(String name) {
+    boolean isSet = random.nextBoolean();
+    if (isSet) {
+      drawn.add(name);
+    }
+    return isSet;
+  }
+
+  <T extends Enum<T>> T oneOf(String name, T[] choices) {
+    T choice = choices[random.nextInt(choices.length)];
+    drawn.add(name + "=" + label(choice));
+    return choice;
+  }
+
+  /** Returns the name of a constant for the command line and the output. */
+  static String label(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  @Override
+  public String toString() {
+    return kind + drawn;
+  }
+}

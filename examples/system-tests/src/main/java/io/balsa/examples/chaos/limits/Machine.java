@@ -1,0 +1,160 @@
+package io.balsa.examples.chaos.limits;
+
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.ExitHook;
+import io.balsa.kv.testkit.process.HarnessException;
+import io.balsa.kv.testkit.process.ProcessRef;
+import io.balsa.kv.testkit.process.Programs;
+import io.balsa.kv.testkit.process.Startup;
+import io.balsa.kv.testkit.process.Trees;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A member's process and disks, as Linux and the JVM show them. */
+record Machine(ClusterMember member) {
+  /** Passes the output through a child process, which drops the empty lines of {@link #blockOutput}. */
+  private static final String THROUGH_PIPE =
+      "ulimit -c 0; exec \"$@\" > >(exec grep -a --line-buffered .) 2>&1";
+
+  /** Returns the server with the heap of the smallest supported container, and with an output that can be blocked. */
+  static ServerProgram program(ServerProgram server, Path dir) {
+    List<String> command =
+        new ArrayList<>(List.of("bash", "-c", "cd \"$0\"; " + THROUGH_PIPE, dir.toString()));
+    // A JVM that crashes writes its reports to the working directory.
+    command.add(server.executable().toAbsolutePath().toString());
+    return new ServerProgram(command, Map.of("BALSA_HEAP", "32m", "BALSA_JIT", "quick"));
+  }
+
+  Path dataDisk() {
+    return member.dir().resolve("data-disk");
+  }
+
+  Path logDisk() {
+    return member.dir().resolve("log-disk");
+  }
+
+  List<String> flags() {
+    return List.of(
+        "--data-dir=" + dataDisk().resolve("data"), "--wal-dir=" + logDisk().resolve("log"));
+  }
+
+  /** Lowers a soft limit of the process, named as by prlimit. Returns the action that restores it. */
+  Runnable limit(String resource, long value) {
+    String before =
+        run("prlimit", "--pid", pid(), "--" + resource, "--output=SOFT", "--noheadings").strip();
+    run("prlimit", "--pid", pid(), "--" + resource + "=" + value + ":");
+    return () -> {
+      try {
+        if (member.isRunning()) {
+          run("prlimit", "--pid", pid(), "--" + resource + "=" + before + ":");
+        }
+      } catch (HarnessException e) {
+        member.awaitExit(); // Only a process that has just exited explains the failure.
+      }
+    };
+  }
+
+  /** Stops the reader of the output, and fills the pipe. Returns the action that ends this. */
+  Runnable blockOutput() {
+    ProcessHandle child =
+        member.process().live().orElseThrow().children().findFirst().orElseThrow();
+    ProcessRef reader = new ProcessRef(child.pid(), child.info().startInstant().orElseThrow());
+    ExitHook hook = new ExitHook("end-reader", reader::kill);
+    hook.register();
+    reader.pause();
+    Await.until("the reader has stopped", Startup.PATIENCE, reader::isPaused);
+    // dd fails when the pipe is full.
+    run("sh", "-c", "! yes '' | dd bs=1 count=2M oflag=nonblock of=" + proc("fd/2"));
+    return () -> {
+      reader.resume();
+      hook.remove();
+    };
+  }
+
+  /** Returns a size from the status of the process, such as {@code RssAnon}. */
+  long statusBytes(String field) {
+    return number(Trees.unchecked(() -> Files.readString(proc("status"))), field + ":\\s+(\\d+) kB")
+        << 10;
+  }
+
+  /** Collects the garbage, and returns the size of the remaining objects. Leaves their histogram in {@code heap.txt}. */
+  long liveHeapBytes() {
+    Path executable = Trees.unchecked(() -> Files.readSymbolicLink(proc("exe")));
+    if (!executable.endsWith("java")) {
+      return 0; // The native package has no attach mechanism.
+    }
+    String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    String histogram =
+        run(
+            jcmd,
+            "-J-XX:TieredStopAtLevel=1",
+            "-J-Dsun.tools.attach.attachTimeout=60000",
+            pid(),
+            "GC.class_histogram");
+    Trees.replace(member.dir().resolve("heap.txt"), histogram);
+    return number(histogram, "Total +\\d+ +(\\d+)");
+  }
+
+  long descriptors() {
+    return list(proc("fd").toFile()).size();
+  }
+
+  long threads() {
+    return list(proc("task").toFile()).size();
+  }
+
+  /** Returns the size of the files on a disk, including deleted files that are still open. */
+  long usedBytes(Path disk) {
+    return bytes(disk.toFile())
+        + list(proc("fd").toFile()).stream()
+            .filter(fd -> isDeleted(fd, disk))
+            .mapToLong(File::length)
+            .sum();
+  }
+
+  private static boolean isDeleted(File descriptor, Path disk) {
+    try {
+      Path file = Files.readSymbolicLink(descriptor.toPath());
+      return file.startsWith(disk) && file.toString().endsWith(" (deleted)");
+    } catch (IOException e) {
+      return false; // The member has just closed it.
+    }
+  }
+
+  /** Unlike {@link Trees#bytes}, tolerates files that disappear. */
+  private static long bytes(File file) {
+    return file.length() + list(file).stream().mapToLong(Machine::bytes).sum();
+  }
+
+  private static List<File> list(File dir) {
+    File[] files = dir.listFiles();
+    return files == null ? List.of() : List.of(files);
+  }
+
+  private static long number(String text, String pattern) {
+    Matcher matcher = Pattern.compile(pattern).matcher(text);
+    Testbed.require(matcher.find(), "expected %s in %.300s", pattern, text);
+    return Long.parseLong(matcher.group(1));
+  }
+
+  private String pid() {
+    return Long.toString(member.process().pid());
+  }
+
+  private Path proc(String file) {
+    return Path.of("/proc", pid(), file);
+  }
+
+  private static String run(String program, String... arguments) {
+    return Programs.run(Path.of(program), List.of(arguments));
+  }
+}
