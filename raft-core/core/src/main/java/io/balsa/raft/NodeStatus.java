@@ -1,5 +1,6 @@
 package io.balsa.raft;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
@@ -27,6 +28,7 @@ import java.util.SortedSet;
  * @param missingVoters the initial voters of a new group that this node hasn't reached yet; empty once the node knows
  *     that the group has started
  * @param snapshotTransfers the snapshots that this node is receiving, sending, or waiting to send
+ * @param stall the work that makes no progress on this node; empty if the node is healthy
  */
 public record NodeStatus(
     NodeId self,
@@ -48,7 +50,7 @@ public record NodeStatus(
     Membership committedMembership,
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
-    List<Snapshot.Transfer> snapshotTransfers) {
+    List<Snapshot.Transfer> snapshotTransfers, Optional<Stall> stall) {
 
   public boolean isLeader() {
     return role == Role.LEADER;

@@ -163,6 +163,13 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Like {@link #readBarrier(Executor)}, but doesn't wait until the read index is applied. An answer from the state is
+   * then linearizable only if none of the {@linkplain #readCommittedLog entries} up to this index changes it. Use this
+   * method for requests that can't wait for a long command.
+   */
+public CompletableFuture<Long> readIndex(Executor executor) { return driver.readIndex(executor); }
+
+  /**
    * Transfers leadership to another voter. The future completes when this node has become a follower of the new leader.
    *
    * <p>A transfer takes at most an election timeout. Meanwhile, the leader rejects proposals with
@@ -281,10 +288,15 @@ public final class RaftNode<R> implements AutoCloseable {
    * @param fromIndex the index of the first entry to read; 1 for the start of the log
    */
   public CompletableFuture<LogBatch> readLog(long fromIndex) {
-    if (fromIndex < 1) {
+    return driver.readLog(checkIndex(fromIndex)).thenApply(LogBatch::new); }
+
+/** Like {@link #readLog}, but returns entries as soon as they are committed and durable on this node, applied or not. */
+public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return driver.readCommittedLog(checkIndex(fromIndex)).thenApply(LogBatch::new); }
+
+private static long checkIndex(long fromIndex) { if (fromIndex < 1) {
       throw new IllegalArgumentException("the first index of a log is 1, not " + fromIndex);
     }
-    return driver.readLog(fromIndex).thenApply(LogBatch::new);
+    return fromIndex;
   }
 
   /**
@@ -510,7 +522,7 @@ public final class RaftNode<R> implements AutoCloseable {
         status.committedMembership().membership(),
         status.matchIndex(),
         status.missingVoters(),
-        driver.snapshotTransfers());
+        driver.snapshotTransfers(), driver.stall());
   }
 
   /** Configures a node and its host. {@code transport}, {@code logStore} and {@code snapshotStore} are required. */

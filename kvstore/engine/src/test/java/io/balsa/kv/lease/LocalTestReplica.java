@@ -190,6 +190,6 @@ public final class LocalTestReplica implements Replica {
         Membership.NONE,
         new TreeMap<>(),
         new TreeSet<>(),
-        List.of());
+        List.of(), Optional.empty());
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.model.NodeStoppedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ApplyQueue {
 
   /**
-   * @param isMonitored whether a long task is reported as a stall
+   * @param isMonitored whether the {@link StallDetector} reports a long task
    * @param onDiscarded called instead of {@code body} if the host stops first
    */
   record Task(Runnable body, boolean isMonitored, Consumer<NodeStoppedException> onDiscarded) {}
@@ -32,7 +33,12 @@ final class ApplyQueue {
   /** The activity of the thread that runs the current task. Accessed only by this thread. */
   private @Nullable Activity activity;
 
-  ApplyQueue(ApplyThreads threads) {
+  /** The number of completed tasks and steps. Only the current task changes it. */
+private final AtomicLong steps = new AtomicLong();
+
+private volatile boolean isInLongStep;
+
+ApplyQueue(ApplyThreads threads) {
     this.threads = threads;
   }
 
@@ -73,25 +79,31 @@ final class ApplyQueue {
 
   /** Runs a task of this queue on the current thread. */
   void run(Task task, Activity ofThread) {
-    activity = task.isMonitored() ? ofThread : null;
-    begin();
-    task.body().run();
-    end();
-  }
+    activity = ofThread;
+begin();
+if (task.isMonitored()) { task.body().run(); } else { runUnmonitored(task.body()::run); }
+nextStep();
+end(); }
+
+/** Returns a number that changes with each step, or {@link ProgressMonitor#IDLE}. Thread-safe. */
+long position() { return threads.isScheduled(this) ? steps.get() : ProgressMonitor.IDLE; }
+
+/** Returns whether the current step may take long, as a capture or a restore does. Thread-safe. */
+boolean isInLongStep() { return isInLongStep; }
 
   /** Reports that the current task has made progress. Called only by a task. */
-  void nextStep() {
+  void nextStep() { steps.lazySet(steps.getPlain() + 1);
     if (activity != null) {
       activity.nextStep();
     }
   }
 
-  /** Runs a slow part of the current task without reporting it as a stall. Called only by a task. */
+  /** Runs a slow part of the current task without a warning of the {@link StallDetector}. Called only by a task. */
   <E extends Exception> void runUnmonitored(LongStep<E> step) throws E {
     end();
-    try {
+    isInLongStep = true; try {
       step.run();
-    } finally {
+    } finally { nextStep(); isInLongStep = false;
       begin();
     }
   }

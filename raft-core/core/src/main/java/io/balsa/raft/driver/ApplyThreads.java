@@ -175,7 +175,10 @@ final class ApplyThreads {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  boolean isStopped() {
+  /** Returns whether a task of the queue is running or waits for a thread. */
+synchronized boolean isScheduled(ApplyQueue queue) { return queue.isScheduled; }
+
+boolean isStopped() {
     return isStopped;
   }
 

@@ -1,5 +1,7 @@
 package io.balsa.raft.driver;
 
+import java.io.InputStream;
+import java.io.FilterInputStream;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.invariant.Invariant;
@@ -58,7 +60,8 @@ final class GroupApplier<R> {
   private final PendingMembershipChanges changes;
   private final GroupSnapshots snapshots;
   private final LogCompaction compaction;
-  private final AppliedLogReader logReader;
+  private final ApplicationLogReader logReader;
+private final ApplicationLogReader committedLogReader;
   private final GroupMetrics metrics;
   private final Inbox inbox;
   private final RaftRuntime runtime;
@@ -96,9 +99,12 @@ final class GroupApplier<R> {
    */
   private final AtomicInteger pendingInstalls = new AtomicInteger();
 
-  private volatile boolean stopped;
+  /** The last entry that was submitted. It is committed and locally durable. Written by the event loop. */
+private volatile long submittedIndex;
 
-  // Only the apply thread accesses the next three fields.
+private volatile boolean stopped;
+
+  // Only the apply thread changes the next three fields.
   private final StorageRetry retry = new StorageRetry();
   private boolean isWaitingForSpace;
 
@@ -148,8 +154,8 @@ final class GroupApplier<R> {
     this.applied = start.last();
     this.membership = start.membership();
     this.timeMillis = start.timeMillis();
-    this.logReader = new AppliedLogReader(context, this::appliedIndex, firstIndex);
-    snapshots.setReleaseListener(this::startRequestedSnapshot);
+    this.logReader = new ApplicationLogReader(context, this::appliedIndex, firstIndex);
+    this.submittedIndex = start.index(); this.committedLogReader = new ApplicationLogReader(context, () -> submittedIndex, firstIndex); snapshots.setReleaseListener(this::startRequestedSnapshot);
   }
 
   long appliedIndex() {
@@ -164,7 +170,7 @@ final class GroupApplier<R> {
   }
 
   /** Applies the range after all previously submitted work. Called only on the event loop. */
-  void apply(ApplyRange range) {
+  void apply(ApplyRange range) { submittedIndex = range.throughIndex(); committedLogReader.onAdvanced();
     queue.add(new Work.Apply(range));
     applyQueue.execute(this::runQueuedWork);
   }
@@ -183,7 +189,7 @@ final class GroupApplier<R> {
     List<PendingRead<?>> held = new ArrayList<>(reads.size());
     boolean isApplied = readIndex <= applied.index();
     for (PendingRead<?> read : reads) {
-      boolean isPassedOn = isApplied && read.tryRunOnExecutor(readIndex);
+      boolean isPassedOn = (isApplied || !read.awaitsApply()) && read.tryRunOnExecutor(readIndex);
       if (!isPassedOn && read.tryHold()) {
         held.add(read);
       }
@@ -202,9 +208,14 @@ final class GroupApplier<R> {
         });
   }
 
-  AppliedLogReader logReader() {
+  ApplicationLogReader logReader() {
     return logReader;
   }
+
+ApplicationLogReader committedLogReader() { return committedLogReader; }
+
+/** Returns whether the state machine waits for disk space. Thread-safe. */
+boolean isDiskFull() { return retry.isFailing(); }
 
   /** Makes the current state durable. The future completes with the last index that it contains. Thread-safe. */
   void takeSnapshot(CompletableFuture<Long> result) {
@@ -230,7 +241,7 @@ final class GroupApplier<R> {
   void stop(NodeStoppedException reason) {
     stopped = true;
     compaction.stop(reason);
-    logReader.stop(reason);
+    logReader.stop(reason); committedLogReader.stop(reason);
   }
 
   private void runQueuedWork() {
@@ -369,7 +380,7 @@ final class GroupApplier<R> {
     }
     timeMillis = batch.get(batch.size() - 1).timeMillis();
     applied = through;
-    logReader.onApplied();
+    logReader.onAdvanced();
     proposals.onApplied(batch, results);
     changes.onApplied(batch);
     Failpoints.at(RaftFailpoint.APPLY_AFTER_ANSWERS);
@@ -410,7 +421,7 @@ final class GroupApplier<R> {
     long start = runtime.nanoTime();
     try {
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_INSTALL);
-      applyQueue.<IOException>runUnmonitored(() -> restoreFrom(snapshots, stateMachine, meta));
+      applyQueue.<IOException>runUnmonitored(() -> restoreFrom(snapshots, stateMachine, meta, applyQueue::nextStep));
       retry.onSuccess();
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_INSTALL);
     } catch (StorageException.Retryable e) {
@@ -424,7 +435,7 @@ final class GroupApplier<R> {
     long nanos = runtime.nanoTime() - start;
     metrics.report(to -> to.onSnapshotRestored(nanos));
     applied = meta.last();
-    logReader.onApplied();
+    logReader.onAdvanced();
     membership = meta.membership();
     timeMillis = meta.timeMillis();
     compaction.onInstalled(meta.index());
@@ -436,9 +447,11 @@ final class GroupApplier<R> {
   }
 
   /** Restores the state machine from a stored snapshot. Called only on the apply thread. */
-  static void restoreFrom(GroupSnapshots snapshots, StateMachine<?> stateMachine, SnapshotMeta meta)
-      throws IOException {
-    try (DataInputStream in = new DataInputStream(new BufferedInputStream(snapshots.open(meta)))) {
+  static void restoreFrom(GroupSnapshots snapshots, StateMachine<?> stateMachine, SnapshotMeta meta, Runnable onProgress) throws IOException {
+InputStream content = new FilterInputStream(snapshots.open(meta)) {
+@Override public int read(byte[] bytes, int offset, int length) throws IOException { onProgress.run(); return super.read(bytes, offset, length); }
+};
+    try (DataInputStream in = new DataInputStream(new BufferedInputStream(content))) {
       stateMachine.restore(meta, in);
     }
   }

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.model.Bytes;
@@ -132,7 +133,14 @@ public final class GroupDriver<R> {
     return read(openRead(readIndex -> readIndex, executor), false);
   }
 
-  private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
+  /** See {@link io.balsa.raft.RaftNode#readIndex}. */
+public CompletableFuture<Long> readIndex(Executor executor) {
+PendingRead<Long> read = openRead(readIndex -> readIndex, executor);
+read.skipApply();
+return read(read, false);
+}
+
+private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
     if (!read.isFinished() && !offer(new InboxItems.Read(eventHandler, read, byLease))) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
     }
@@ -210,7 +218,14 @@ public final class GroupDriver<R> {
     return result;
   }
 
-  /** Describes the state machine's state. Called only on the apply thread. */
+  /** Like {@link #readLog}, but includes committed entries that aren't applied yet. */
+public CompletableFuture<List<Entry>> readCommittedLog(long fromIndex) {
+CompletableFuture<List<Entry>> result = new NodeFuture<>(this);
+applier.committedLogReader().read(fromIndex, result);
+return result;
+}
+
+/** Describes the state machine's state. Called only on the apply thread. */
   public SnapshotMeta appliedMeta() {
     return applier.meta();
   }
@@ -257,7 +272,9 @@ public final class GroupDriver<R> {
     return eventHandler.snapshotTransfers();
   }
 
-  public GroupMetrics metrics() {
+  public Optional<Stall> stall() { return eventHandler.stall(); }
+
+public GroupMetrics metrics() {
     return context.metrics();
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
@@ -56,6 +57,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final LostDiskLog lostDisks;
   private final ForwardedChanges forwardedChanges = new ForwardedChanges();
   private final PublishedStatus publishedStatus;
+private final ProgressMonitor progress;
 
   private final List<Bytes> commands = new ArrayList<>();
   private long commandBytes;
@@ -124,7 +126,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.lostDisks = new LostDiskLog(context);
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
-    this.publishedStatus = publishedStatus;
+    this.publishedStatus = publishedStatus; this.progress = new ProgressMonitor(context, core, applier);
     this.durableTerm = core.status().participation() == Participation.BLANK ? 0 : core.term();
   }
 
@@ -341,7 +343,10 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return List.copyOf(all);
   }
 
-  void persistCommitHint() {
+  /** Thread-safe. */
+Optional<Stall> stall() { return progress.stall(); }
+
+void persistCommitHint() {
     core.persistCommitHint();
     commitHintDueAt = Long.MAX_VALUE;
   }
@@ -363,7 +368,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     feedProposals(now);
     feedReads(reads, false, now);
     feedReads(leaseReads, true, now);
-    if (core.nextDeadline() <= now) {
+    progress.update(now); if (core.nextDeadline() <= now) {
       feed(new Input.TimePassed(), now);
     }
     context.proposals().expire(now);
@@ -403,7 +408,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
                 Math.min(transfers.nextDeadline(), snapshotReceiver.nextDeadline())),
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
-                Math.min(context.reads().nextDeadline(), commitHintDueAt)));
+                Math.min(context.reads().nextDeadline(), commitHintDueAt))); deadline = Math.min(deadline, progress.nextDeadline());
   }
 
   /**

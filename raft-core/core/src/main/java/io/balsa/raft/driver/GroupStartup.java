@@ -104,7 +104,7 @@ final class GroupStartup<R> {
                 driver.await(
                     applyQueue.call(
                         () -> {
-                          GroupApplier.restoreFrom(snapshots, stateMachine, meta);
+                          GroupApplier.restoreFrom(snapshots, stateMachine, meta, () -> {});
                           return true;
                         })));
     Failpoints.at(RaftFailpoint.GROUP_AFTER_RECOVERY);

@@ -141,7 +141,7 @@ final class LogCompaction {
     try (captured;
         SnapshotStore.Writer writer = snapshots.create(meta)) {
       new Chunker(host.config().snapshotChunkBytes())
-          .split(captured, chunk -> writer.write(chunk.bytes()));
+          .split(captured, chunk -> { writer.write(chunk.bytes()); executors.snapshotWork().nextStep(); });
       snapshots.commit(writer, meta);
       onDurable(meta.index(), start);
     } catch (StorageException.Retryable e) {

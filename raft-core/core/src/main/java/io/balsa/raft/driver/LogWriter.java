@@ -252,4 +252,7 @@ final class LogWriter {
       throw new AssertionError("unexpected compaction through " + base);
     }
   }
+
+/** Returns whether a write waits for disk space. Thread-safe. */
+boolean isDiskFull() { return retry.isFailing(); }
 }

@@ -207,7 +207,7 @@ final class SnapshotSender {
     }
 
     private void pullChunk(Chunker chunker) throws IOException {
-      Chunker.Chunk chunk = chunker.read(content);
+      Chunker.Chunk chunk; context.executors().snapshotWork().begin(); try { chunk = chunker.read(content); } finally { context.executors().snapshotWork().end(); }
       after(offer(chunk), chunk.last() ? stored -> onStored() : room -> pullChunk(chunker));
     }
 

@@ -18,7 +18,7 @@ final class StorageRetry {
   private static final long LOG_INTERVAL_MILLIS = 60_000;
 
   /** The purpose of the failing call; null if the last call has succeeded. */
-  private @Nullable String failing;
+  private volatile @Nullable String failing;
 
   private long pauseMillis;
   private long unloggedMillis;
@@ -42,7 +42,10 @@ final class StorageRetry {
     return Duration.ofMillis(pauseMillis);
   }
 
-  void onSuccess() {
+  /** Returns whether the last call has failed. Thread-safe. */
+boolean isFailing() { return failing != null; }
+
+void onSuccess() {
     if (failing != null) {
       log.info("disk space is available again: continuing to {}", failing);
       failing = null;

@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -50,6 +51,7 @@ final class CoreState {
   final PendingWrites writes;
   final LogPositions positions;
   final ApplyLag applyLag;
+final LocalHealth health;
   final MembershipHistory memberships;
   final RemovalDetector removal;
   final ElectionTimer electionTimer;
@@ -120,7 +122,7 @@ final class CoreState {
     this.sizes = new LogSizes(restored.base().index(), restored.lastIndex());
     this.writes = new PendingWrites(restored.lastIndex());
     this.positions = new LogPositions(appliedIndex);
-    this.applyLag = new ApplyLag(config.heartbeatIntervalNanos());
+    this.health = new LocalHealth(writes, config.electionTimeoutNanos(), nowNanos); this.applyLag = new ApplyLag(config.heartbeatIntervalNanos());
     this.memberships = new MembershipHistory(restored.base().membership(), restored.memberships());
     this.removal = new RemovalDetector(self, memberships);
     this.electionTimer =
@@ -253,14 +255,10 @@ final class CoreState {
     return log.last().compareTo(lostThrough) >= 0;
   }
 
-  /**
-   * Returns whether writes are pending but the disk has completed none for an election timeout. Such a node can't
-   * become the leader, because neither its vote nor its entries would become durable (trap L16).
-   */
-  boolean isDiskStalled() {
-    OptionalLong since = writes.stalledSince();
-    return since.isPresent() && now - since.getAsLong() >= config.electionTimeoutNanos();
-  }
+  /** Returns whether any work that a leader needs makes no progress. */
+boolean isStalled() { return health.stall(now).isPresent(); }
+
+boolean isStalledIn(Stall.Kind work) { return health.stall(now).orElse(null) == work; }
 
   /** Returns whether the state machine has yet to restore the snapshot that has replaced the log. */
   boolean isRestoring() {

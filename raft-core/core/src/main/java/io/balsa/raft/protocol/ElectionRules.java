@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message.PreVoteRequest;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.TimeoutNow;
@@ -17,6 +18,9 @@ import java.util.Optional;
 final class ElectionRules {
   private final CoreState state;
   private final RoleTransitions roles;
+
+/** The latest term in which this node has let an election timeout pass because of a stall. */
+private long yieldedInTerm = -1;
 
   ElectionRules(CoreState state, RoleTransitions roles) {
     this.state = state;
@@ -38,7 +42,7 @@ final class ElectionRules {
       state.electionTimer.restartSoon(state.now);
       return;
     }
-    if (state.mayCampaign() && !state.isDiskStalled()) {
+    if (state.mayCampaign() && !yieldsElection()) {
       roles.becomePreCandidate();
       return;
     }
@@ -49,7 +53,17 @@ final class ElectionRules {
     state.electionTimer.restart(state.now); // wait for another node to become the leader
   }
 
-  void becomeLeaderless() {
+  /**
+   * Returns whether this node leaves the election to the other voters. If its log is stalled, neither its vote nor its
+   * entries would become durable (trap L16). With any other stall it yields once per term, because it may be the only
+   * voter that can win.
+   */
+private boolean yieldsElection() {
+if (state.isStalled() && yieldedInTerm != state.term()) { yieldedInTerm = state.term(); return true; }
+return state.isStalledIn(Stall.Kind.LOG_WRITE);
+}
+
+void becomeLeaderless() {
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
   }
 
@@ -172,7 +186,7 @@ final class ElectionRules {
     boolean fromOwnLeader =
         state.role instanceof FollowerState follower && follower.leader().equals(Optional.of(from));
     boolean mayLead = state.isVoter() && !state.isWitness() && state.hasRecoveredLog();
-    if (fromOwnLeader && mayLead && !state.isDiskStalled()) {
+    if (fromOwnLeader && mayLead && !state.isStalled()) {
       roles.becomeCandidate(true);
     }
   }

@@ -128,7 +128,7 @@ final class FollowerRules {
     boolean isLagging =
         state.applyLag.update(state.positions, state.now)
             || state.isRestoring()
-            || state.isDiskStalled();
+            || state.health.isSuspect(state.now);
     state.outbox.send(
         from,
         new HeartbeatResponse(

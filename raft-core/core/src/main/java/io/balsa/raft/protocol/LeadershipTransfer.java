@@ -1,5 +1,6 @@
 package io.balsa.raft.protocol;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.RoleState.LeaderState;
@@ -9,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Transfers leadership to another voter: on request (thesis §3.10), because this node's disk is stalled, because this
+ * Transfers leadership to another voter: on request (thesis §3.10), because this node is stalled, because this
  * node is still restoring a snapshot, or because the other voter has a higher election priority.
  */
 final class LeadershipTransfer {
@@ -63,8 +64,7 @@ final class LeadershipTransfer {
     maybeStepDown();
     if (state.role instanceof LeaderState leader) {
       Optional<NodeId> target =
-          state.isRestoring()
-              ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
+          state.isRestoring() || state.isStalled() ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
               : priorityTransfer.takeDue(leader);
       target.ifPresent(voter -> onTransferLeadership(leader, voter));
     }
@@ -73,7 +73,8 @@ final class LeadershipTransfer {
   /**
    * Steps down in favour of another voter if this leader's disk is stalled (trap L16). The other voters can still
    * commit entries, but once the leader's pending writes reach {@code uncommittedBytesMax}, the leader rejects all
-   * proposals. The {@code TimeoutNow} message is sent immediately, because it doesn't depend on a disk write.
+   * proposals. The {@code TimeoutNow} message is sent immediately, because it doesn't depend on a disk write. A leader
+   * that can't read its log also steps down, because it can't bring the target of a transfer up to date.
    *
    * <p>The leader doesn't step down if no other voter could replace it. If the other voters in contact don't form a
    * quorum, none of them could win an election. If no other voter has stored more entries than this node, the other
@@ -81,7 +82,7 @@ final class LeadershipTransfer {
    * cause more writes. The leader repeats this check with each heartbeat.
    */
   private void maybeStepDown() {
-    if (state.role instanceof LeaderState leader && state.isDiskStalled()) {
+    if (state.role instanceof LeaderState leader && (state.isStalledIn(Stall.Kind.LOG_WRITE) || state.isStalledIn(Stall.Kind.LOG_READ))) {
       successor(leader)
           .ifPresent(
               successor -> {
@@ -93,7 +94,7 @@ final class LeadershipTransfer {
 
   /**
    * Returns the most suitable of the other voters in contact. Returns empty if these voters don't form a quorum, or if
-   * none of them has stored more entries than this node.
+   * none of them is better off.
    */
   private Optional<NodeId> successor(LeaderState leader) {
     boolean othersFormQuorum = state.quorum().isMetBy(voter -> isActive(leader, voter));
@@ -103,8 +104,11 @@ final class LeadershipTransfer {
         voter ->
             othersFormQuorum
                 && Successors.isActive(state, leader, voter)
-                && voter.matchIndex() > state.writes.persistedIndex());
-  }
+                && isBetterOff(voter)); }
+
+private boolean isBetterOff(Progress voter) {
+return state.isStalledIn(Stall.Kind.LOG_WRITE) ? voter.matchIndex() > state.writes.persistedIndex() : !voter.isLagging();
+}
 
   /** Returns the voter that can take over soonest. Voters that are unreachable or receive a snapshot aren't considered. */
   Optional<NodeId> readySuccessor(LeaderState leader) {
@@ -129,7 +133,7 @@ final class LeadershipTransfer {
   long nextDeadline(LeaderState leader) {
     long deadline = leader.transfer.map(Transfer::deadline).orElse(Long.MAX_VALUE);
     OptionalLong since = state.writes.stalledSince();
-    return since.isPresent() && !state.isDiskStalled()
+    return since.isPresent() && !state.isStalledIn(Stall.Kind.LOG_WRITE)
         ? Math.min(deadline, since.getAsLong() + state.config.electionTimeoutNanos())
         : deadline;
   }

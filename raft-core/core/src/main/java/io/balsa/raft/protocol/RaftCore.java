@@ -1,5 +1,7 @@
 package io.balsa.raft.protocol;
 
+import java.time.Duration;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.AppendAccepted;
@@ -139,7 +141,13 @@ public final class RaftCore {
     state.isLogBacklogFull = isFull;
   }
 
-  /** Returns the effects of all inputs since the last call. */
+  /** Sets the driver's work that makes no progress, if any. The core times the writes of its log itself. */
+public void setStall(Optional<Stall.Kind> stall) { state.health.report(stall, state.now); }
+
+/** Returns for how long the log has completed no write; empty unless this is a stall. */
+public Optional<Duration> logWriteStall() { return state.health.logWriteStall(state.now); }
+
+/** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
     // In every role, so that a former leader knows its lag when the first heartbeat arrives.
     var unused = state.applyLag.update(state.positions, state.now);

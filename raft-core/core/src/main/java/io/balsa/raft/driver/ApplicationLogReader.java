@@ -15,13 +15,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one group's applied entries for the application. A read of entries that don't exist yet waits until this node
- * has applied them. Thread-safe.
+ * Reads one group's entries for the application, up to a limit: the applied or the committed index. A read of later
+ * entries waits until the limit has reached them. Thread-safe.
  *
  * <p>The log is read on the host's reader threads. The futures complete on the listener threads, so their continuations
  * may block without delaying the node.
  */
-final class AppliedLogReader {
+final class ApplicationLogReader {
   private static final int BATCH_ENTRIES_MAX = 1024;
   private static final long BATCH_BYTES_MAX = 1 << 20;
 
@@ -29,7 +29,7 @@ final class AppliedLogReader {
   private static final int WAITING_MAX = 1000;
 
   private final LogView log;
-  private final LongSupplier appliedIndex;
+  private final LongSupplier limit;
   private final LongSupplier firstIndex;
   private final Set<EntryId> skipped;
   private final GroupExecutors readers;
@@ -46,9 +46,9 @@ final class AppliedLogReader {
   private record Read(long fromIndex, CompletableFuture<List<Entry>> result) {}
 
   /** {@code firstIndex} returns the index of the first entry that the log still contains. */
-  AppliedLogReader(GroupContext<?> context, LongSupplier appliedIndex, LongSupplier firstIndex) {
+  ApplicationLogReader(GroupContext<?> context, LongSupplier limit, LongSupplier firstIndex) {
     this.log = context.log();
-    this.appliedIndex = appliedIndex;
+    this.limit = limit;
     this.firstIndex = firstIndex;
     this.skipped = context.skipped();
     this.readers = context.executors();
@@ -56,7 +56,7 @@ final class AppliedLogReader {
   }
 
   /**
-   * Reads consecutive applied entries, starting with {@code fromIndex}. The future completes with at least one entry. It
+   * Reads consecutive entries, starting with {@code fromIndex}. The future completes with at least one entry. It
    * fails with a {@link LogCompactedException} if the log no longer contains the entry {@code fromIndex}.
    */
   void read(long fromIndex, CompletableFuture<List<Entry>> result) {
@@ -64,8 +64,8 @@ final class AppliedLogReader {
     RuntimeException refusal = addWaiting(read);
     if (refusal != null) {
       result.completeExceptionally(refusal);
-    } else if (fromIndex <= appliedIndex.getAsLong()) {
-      // The entry may have been applied before onApplied could see the read.
+    } else if (fromIndex <= limit.getAsLong()) {
+      // The limit may have advanced before onAdvanced could see the read.
       startDueReads();
     }
   }
@@ -85,8 +85,8 @@ final class AppliedLogReader {
     return null;
   }
 
-  /** Called on the apply thread after the applied index has increased. */
-  void onApplied() {
+  /** Called after the limit has increased. */
+  void onAdvanced() {
     if (hasWaiting) {
       startDueReads();
     }
@@ -95,10 +95,10 @@ final class AppliedLogReader {
   private void startDueReads() {
     List<Read> due = new ArrayList<>();
     synchronized (this) {
-      long applied = appliedIndex.getAsLong();
+      long through = limit.getAsLong();
       List<Read> remaining = new ArrayList<>();
       for (Read read : waiting) {
-        (read.fromIndex() <= applied ? due : remaining).add(read);
+        (read.fromIndex() <= through ? due : remaining).add(read);
       }
       waiting = remaining;
       hasWaiting = !remaining.isEmpty();
@@ -112,7 +112,7 @@ final class AppliedLogReader {
 
   private void run(Read read) {
     long fromIndex = read.fromIndex();
-    long toIndex = Math.min(appliedIndex.getAsLong() + 1, fromIndex + BATCH_ENTRIES_MAX);
+    long toIndex = Math.min(limit.getAsLong() + 1, fromIndex + BATCH_ENTRIES_MAX);
     try {
       List<Entry> entries = log.read(fromIndex, toIndex, BATCH_BYTES_MAX);
       // The cache may still contain compacted entries, but all reads must have the same limit.

@@ -1,0 +1,107 @@
+package io.balsa.raft.driver;
+
+import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Stall.Kind;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.protocol.RaftCore;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects one group's {@link Stall}s, and reports them to its core, its status and the log (decision 72). Samples the
+ * position of each kind of work once per heartbeat interval, so the work itself reads no clock. Runs on the event loop.
+ */
+final class ProgressMonitor {
+  private static final Logger log = LoggerFactory.getLogger(ProgressMonitor.class);
+
+  /** The position of work that has nothing to do. */
+  static final long IDLE = -1;
+
+  /** The position of work that is repeated until the disk has space. */
+  private static final long DISK_FULL = -2;
+
+  private static final int SNAPSHOT_TIMEOUTS = 20;
+
+  private final GroupContext<?> context;
+  private final RaftCore core;
+  private final GroupApplier<?> applier;
+  private final RaftConfig config;
+  private final Sample logReads = new Sample();
+  private final Sample applying = new Sample();
+  private final Sample snapshots = new Sample();
+  private long sampledAt;
+  private volatile Optional<Stall> stall = Optional.empty();
+
+  private static final class Sample {
+    long position = IDLE;
+    long waitedNanos;
+
+    void update(long newPosition, long elapsedNanos) {
+      waitedNanos = newPosition != IDLE && newPosition == position ? waitedNanos + elapsedNanos : 0;
+      position = newPosition;
+    }
+  }
+
+  ProgressMonitor(GroupContext<?> context, RaftCore core, GroupApplier<?> applier) {
+    this.context = context;
+    this.core = core;
+    this.applier = applier;
+    this.config = context.host().config();
+    this.sampledAt = context.host().now();
+  }
+
+  /** Thread-safe. */
+  Optional<Stall> stall() {
+    return stall;
+  }
+
+  /** Returns when {@link #update} is due. A group without unfinished work needs no timer. */
+  long nextDeadline() {
+    boolean isIdle = stall.isEmpty() && logReads.position == IDLE && applying.position == IDLE && snapshots.position == IDLE;
+    return isIdle ? Long.MAX_VALUE : sampledAt + config.heartbeatIntervalNanos();
+  }
+
+  void update(long now) {
+    if (now - sampledAt < config.heartbeatIntervalNanos()) {
+      return;
+    }
+    // A longer gap means that the whole process was suspended, which says nothing about the work.
+    long elapsedNanos = Math.min(now - sampledAt, 2 * config.heartbeatIntervalNanos());
+    sampledAt = now;
+    // Read before the position, which changes before a long step ends.
+    Kind onApplyThread = context.applyQueue().isInLongStep() ? Kind.SNAPSHOT : Kind.APPLY;
+    logReads.update(context.executors().logReads().position(), elapsedNanos);
+    applying.update(applier.isDiskFull() ? DISK_FULL : context.applyQueue().position(), elapsedNanos);
+    snapshots.update(context.executors().snapshotWork().position(), elapsedNanos);
+    Optional<Stall> sampled =
+        stallOf(Kind.LOG_READ, logReads)
+            .or(() -> stallOf(onApplyThread, applying))
+            .or(() -> stallOf(Kind.SNAPSHOT, snapshots));
+    core.setStall(sampled.map(Stall::kind));
+    publish(
+        core.logWriteStall()
+            .map(duration -> new Stall(Kind.LOG_WRITE, duration, context.host().writer().isDiskFull()))
+            .or(() -> sampled));
+  }
+
+  private Optional<Stall> stallOf(Kind kind, Sample work) {
+    int timeouts = kind == Kind.SNAPSHOT ? SNAPSHOT_TIMEOUTS : 1;
+    return work.waitedNanos < timeouts * config.electionTimeoutNanos()
+        ? Optional.empty()
+        : Optional.of(new Stall(kind, Duration.ofNanos(work.waitedNanos), work.position == DISK_FULL));
+  }
+
+  private void publish(Optional<Stall> next) {
+    Optional<Stall> last = stall;
+    stall = next;
+    if (next.isPresent() && !next.map(Stall::kind).equals(last.map(Stall::kind))) {
+      log.warn(
+          "{}/{}: {}. Until that changes, this node leads only if no other voter is better off. Check its disk and its load",
+          context.host().self(), context.group(), next.get());
+    } else if (next.isEmpty() && last.isPresent()) {
+      log.info("{}/{}: continuing after {}", context.host().self(), context.group(), last.get());
+    }
+  }
+}
