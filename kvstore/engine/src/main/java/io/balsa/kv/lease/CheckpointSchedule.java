@@ -34,9 +34,10 @@ final class CheckpointSchedule {
   /** The changes that were proposed and aren't known to have taken effect, by lease id. */
   private final Map<Long, SeenLease> batch = new LinkedHashMap<>();
 
-  private boolean isInFlight;
+  
   private int checkpointedLeases;
-  private long startedAt;
+  private boolean isStarted;
+private long startedAt;
   private long clockDueAt;
 
   /** The lease clock minus the leader's own clock. */
@@ -49,7 +50,7 @@ final class CheckpointSchedule {
   /** Continues the lease clock from its replicated value. */
   void start(long leaseClock, long now) {
     clockOffset = leaseClock - now;
-    startedAt = now;
+    isStarted = true; startedAt = now;
     clockDueAt = now;
   }
 
@@ -97,14 +98,12 @@ final class CheckpointSchedule {
   }
 
   /**
-   * Returns the command to propose, without its term; null if none is due. {@link #onOutcome} must follow.
+   * Returns the command to propose, without its term; null if none is due. {@link #onOutcome} must precede the next call.
    *
    * @param mayExpire if false, only renewals cause a command
    */
   LeaseDeadlines.@Nullable Builder next(long now, boolean mayExpire) {
-    if (isInFlight) {
-      return null;
-    }
+    
     if (batch.isEmpty()) {
       renewed()
           .limit(config.checkpointBatchMax())
@@ -117,12 +116,12 @@ final class CheckpointSchedule {
     if (batch.isEmpty() && !isClockDue) {
       return null;
     }
-    isInFlight = true;
+    
     long pause = Math.max(config.tick().toMillis() / 2, (now - startedAt) / AGE_PER_PAUSE);
     clockDueAt = now + Math.min(pause, config.checkpointInterval().toMillis());
     // Without the subtraction, truncation could add up to 1 ms to the lease clock in each term.
     return LeaseDeadlines.newBuilder()
-        .setClockMillis(now + clockOffset - 1)
+        .setClockMillis(isStarted ? now + clockOffset - 1 : 0)
         .addAllLeases(batch.values());
   }
 
@@ -144,7 +143,7 @@ final class CheckpointSchedule {
 
   /** Ends the proposal in flight, and returns the renewals whose checkpoints it has cleared. */
   List<CompletableFuture<Void>> onOutcome(boolean hasTakenEffect) {
-    isInFlight = false;
+    
     List<CompletableFuture<Void>> renewals = new ArrayList<>();
     if (hasTakenEffect) {
       for (TrackedLease lease : renewed().takeWhile(this::isClearedByBatch).toList()) {

@@ -181,7 +181,7 @@ public final class LeaseService {
       LeaseKeepAliveRequest request, @Nullable Caller caller) {
     long id = request.getID();
     return lessor
-        .renew(id, () -> authorizeRenewal(id, caller))
+        .renew(id, caller == null ? "" : caller.getUser(), () -> authorizeRenewal(id, caller))
         .thenApply(ttl -> LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(ttl).build());
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.kv.lease;
 
+import java.util.OptionalLong;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvFailpoint;
@@ -41,8 +42,10 @@ public final class Lessor implements ApplyListener {
    * Guarantee: a lease doesn't expire before its full TTL has passed since the grant and since the
    * arrival of the latest successful renewal request.
    *
-   * Within a term, the leader's monotonic clock provides this guarantee. It stands still while the
-   * process is suspended. Three rules preserve the guarantee when the leader changes:
+   * Within a term, the leader's monotonic clock provides this guarantee. It stands still while
+   * renewals may be unable to succeed (`RunningClock`).
+   *
+   * Three rules preserve the guarantee when the leader changes:
    *
    *   1. A new leader restarts every replicated lease with its full TTL plus an election timeout,
    *      after applying the first entry of its term. The new leader's state then includes every
@@ -67,11 +70,14 @@ public final class Lessor implements ApplyListener {
    * the log. That value was read before the leader applied it, so the lease clock never runs faster
    * than the leaders' clocks. A renewal is answered only when the lease has no checkpoint, either
    * committed or in flight. Without a checkpoint, a renewal doesn't write to the log.
+   *
+   * During a long command, renewals overtake the state machine (`WaitingRenewals`). A new leader then
+   * adopts their leases one by one, and a checkpoint counts as soon as it is committed.
    */
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
 
-  /** If the leader's clock advances by more than this number of ticks at once, the process was suspended. */
-  private static final int TICKS_LATE_MAX = 4;
+  /** The number of ticks for which the clock runs on after the last tick at which all renewals could succeed. */
+private static final int GRACE_TICKS = 3;
 
   /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
   private static final int LOCK_BATCH = 1000;
@@ -82,6 +88,7 @@ public final class Lessor implements ApplyListener {
   private final RunningClock clock;
   private final Executor background;
   private final LeadershipConfirmation leadership;
+private final WaitingRenewals waiting;
   private final Object lock = new Object();
 
   /** The current term's deadlines; null if this member doesn't lead. {@link #lock} guards the field and its content. */
@@ -89,7 +96,7 @@ public final class Lessor implements ApplyListener {
 
   public record TimeToLive(long remainingSeconds, long grantedSeconds) {}
 
-  /** @param background runs tasks that would block Raft's threads for too long */
+  /** @param background the lane of {@link #tick}; runs tasks that would block Raft's threads for too long */
   public Lessor(
       Replica replica,
       LeaseView leases,
@@ -100,8 +107,8 @@ public final class Lessor implements ApplyListener {
     this.leases = leases;
     this.config = config;
     this.background = background;
-    this.clock = new RunningClock(nanoClock, config.tick().multipliedBy(TICKS_LATE_MAX));
-    this.leadership = new LeadershipConfirmation(replica);
+    this.clock = new RunningClock(nanoClock, config.tick().multipliedBy(GRACE_TICKS));
+    this.leadership = new LeadershipConfirmation(replica); this.waiting = new WaitingRenewals(replica, leases, background, new BacklogListener());
   }
 
   private long now() {
@@ -212,20 +219,33 @@ public final class Lessor implements ApplyListener {
    * Renews a lease. Completes with the lease's TTL in seconds, or with 0 if the lease doesn't exist. For an expired
    * lease, completes with 0 after the revocation. Fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead.
    *
-   * @param permission starts a check whose failure prevents the renewal. It is called when this member has applied all
-   *     entries that were committed before this call
+   * @param user the caller's name; empty without authentication
+   * @param permission starts a check whose failure prevents the renewal. It is called, possibly several times, when this
+   *     member has applied all entries that were committed before this call and could take the permission away
    */
-  public CompletableFuture<Long> renew(long id, Supplier<CompletableFuture<Void>> permission) {
-    return leadership
-        .confirm()
-        .thenCompose(term -> permission.get().thenCompose(permitted -> renewAsLeader(id, term)));
-  }
+public CompletableFuture<Long> renew(long id, String user, Supplier<CompletableFuture<Void>> permission) {
+CompletableFuture<OptionalLong> admitted = leadership.confirm().thenCompose(term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
+waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
+return admitted.thenCompose(term -> term.isPresent() ? renewAsLeader(id, term.getAsLong()) : CompletableFuture.completedFuture(0L));
+}
+
+private final class BacklogListener implements WaitingRenewals.Listener {
+@Override public void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline) {
+synchronized (lock) { if (expiryQueue != null && expiryQueue.term == term) { expiryQueue.adopt(lease, mayGetDeadline, now()); } }
+}
+
+@Override public void onCommitted(LeaseDeadlines checkpoint) {
+LeaseExpiryQueue queue;
+synchronized (lock) { queue = expiryQueue; }
+if (queue != null) { onCheckpointOutcome(queue, checkpoint, true); }
+}
+}
 
   private CompletableFuture<Long> renewAsLeader(long id, long term) {
     LeaseExpiryQueue queue;
     CompletableFuture<Void> clearedOrEnded;
     synchronized (lock) {
-      queue = queueOf(term);
+      queue = queueOf(term, id);
       TrackedLease lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(0L);
@@ -240,14 +260,13 @@ public final class Lessor implements ApplyListener {
       }
       clearedOrEnded = lease.addWaitingRenewal();
     }
-    proposeCheckpoint(queue);
-    return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));
+    background.execute(() -> proposeCheckpoint(queue)); return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));
   }
 
-  /** @throws io.balsa.kv.api.KvException LEADER_CHANGED if the term has ended or its leases aren't loaded yet */
-  private LeaseExpiryQueue queueOf(long term) {
+  /** @throws io.balsa.kv.api.KvException LEADER_CHANGED if the term has ended or the lease isn't loaded yet */
+  private LeaseExpiryQueue queueOf(long term, long id) {
     LeaseExpiryQueue queue = expiryQueue;
-    if (queue == null || queue.term != term || !queue.isPromoted()) {
+    if (queue == null || queue.term != term || !(queue.isPromoted() || queue.hasAdopted(id))) {
       throw KvError.LEADER_CHANGED.exception();
     }
     return queue;
@@ -266,7 +285,7 @@ public final class Lessor implements ApplyListener {
 
   private CompletableFuture<Optional<TimeToLive>> timeToLiveAsLeader(long id, long term) {
     synchronized (lock) {
-      LeaseExpiryQueue queue = queueOf(term);
+      LeaseExpiryQueue queue = queueOf(term, id);
       TrackedLease lease = queue.get(id);
       if (lease == null) {
         return CompletableFuture.completedFuture(Optional.empty());
@@ -306,57 +325,41 @@ public final class Lessor implements ApplyListener {
   /** Proposes due revocations and checkpoints. Must be called on one thread, every {@link LeaseConfig#tick}. */
   public void tick() {
     LeaseExpiryQueue queue;
-    boolean isPromoted;
+    boolean isPromoted; boolean awaitsCheckpoint;
     synchronized (lock) {
       queue = expiryQueue;
-      isPromoted = queue != null && queue.isPromoted();
-    }
+      isPromoted = queue != null && queue.isPromoted(); awaitsCheckpoint = queue != null && queue.checkpoints.renewed().findAny().isPresent(); } if (waiting.tick(awaitsCheckpoint)) { clock.keepRunning(); }
     if (queue == null) {
       return;
     }
-    if (!isPromoted) {
-      promote(queue);
-      return;
-    }
-    proposeCheckpoint(queue);
-    if (!leases.mayExpire()) {
-      return;
-    }
-    proposeExpiredBatch(queue);
-  }
+    proposeCheckpoint(queue); if (!isPromoted) { promote(queue); } else if (leases.mayExpire()) { proposeExpiredBatch(queue); } }
 
-  private void proposeCheckpoint(LeaseExpiryQueue queue) {
-    boolean mayExpire = leases.mayExpire();
-    LeaseDeadlines.Builder checkpoint;
-    synchronized (lock) {
-      checkpoint = expiryQueue == queue ? queue.checkpoints.next(now(), mayExpire) : null;
-    }
-    if (checkpoint == null) {
-      return;
-    }
-    Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
-    KvCommand.Builder command =
-        KvCommand.newBuilder().setLeaseCheckpoint(checkpoint.setTerm(queue.term));
-    var unused =
-        replica
-            .propose(CommandCodec.encode(command))
-            .whenCompleteAsync(
-                (outcome, failure) -> onCheckpointOutcome(queue, outcome), background);
-  }
+  /** Called only on the lane, so that checkpoints reach the log in their order. */
+private void proposeCheckpoint(LeaseExpiryQueue queue) {
+boolean mayExpire = leases.mayExpire();
+LeaseDeadlines checkpoint;
+synchronized (lock) {
+LeaseDeadlines.Builder next = expiryQueue == queue && queue.checkpointInFlight == null ? queue.checkpoints.next(now(), mayExpire && queue.isPromoted()) : null;
+if (next == null) { return; }
+checkpoint = next.setTerm(queue.term).build();
+queue.checkpointInFlight = checkpoint;
+}
+Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
+var unused = replica.propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
+.whenCompleteAsync((outcome, failure) -> onCheckpointOutcome(queue, checkpoint, hasTakenEffect(outcome, queue.term)), background);
+}
 
-  private void onCheckpointOutcome(LeaseExpiryQueue queue, @Nullable Outcome<KvResult> outcome) {
-    boolean hasEffect = hasTakenEffect(outcome, queue.term);
-    List<CompletableFuture<Void>> renewals;
-    synchronized (lock) {
-      renewals = queue.checkpoints.onOutcome(hasEffect);
-    }
-    renewals.forEach(renewal -> renewal.complete(null));
-    if (hasEffect) {
-      proposeCheckpoint(queue);
-    } else {
-      LOG.debug("failed to log a lease checkpoint, retrying: {}", outcome);
-    }
-  }
+/** Ignores a second report: a checkpoint can be found in the log before its proposal completes. */
+private void onCheckpointOutcome(LeaseExpiryQueue queue, LeaseDeadlines checkpoint, boolean hasEffect) {
+List<CompletableFuture<Void>> renewals;
+synchronized (lock) {
+if (!checkpoint.equals(queue.checkpointInFlight)) { return; }
+queue.checkpointInFlight = null;
+renewals = queue.checkpoints.onOutcome(hasEffect);
+}
+renewals.forEach(renewal -> renewal.complete(null));
+if (hasEffect) { proposeCheckpoint(queue); } else { LOG.debug("failed to log a lease checkpoint; the next tick retries"); }
+}
 
   /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
   private void proposeExpiredBatch(LeaseExpiryQueue queue) {

@@ -4,26 +4,33 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * The time for which this process has been running. A suspension, for example of the virtual machine, doesn't count:
- * clients can't renew their leases meanwhile, and their requests may be waiting when the process continues. Thread-safe.
+ * The time in which this member could renew leases. It stands still unless the lessor keeps confirming that. A suspended
+ * process, a hung disk or a long command therefore costs a lease no more than the grace period. Thread-safe.
  */
 final class RunningClock {
   private final LongSupplier nanoClock;
-  private final long gapNanosMax;
-  private long lastNanos;
-  private long runningNanos;
+  private final long graceNanos;
+  private long confirmedAt;
+  private long confirmedNanos;
 
-  /** @param gapMax the longest possible time between two calls of {@link #millis} while the process is running */
-  RunningClock(LongSupplier nanoClock, Duration gapMax) {
+  /** @param grace how long the clock runs after a call of {@link #keepRunning} */
+  RunningClock(LongSupplier nanoClock, Duration grace) {
     this.nanoClock = nanoClock;
-    this.gapNanosMax = gapMax.toNanos();
-    this.lastNanos = nanoClock.getAsLong();
+    this.graceNanos = grace.toNanos();
+    this.confirmedAt = nanoClock.getAsLong();
+  }
+
+  synchronized void keepRunning() {
+    long now = nanoClock.getAsLong();
+    confirmedNanos = nanosAt(now);
+    confirmedAt = now;
   }
 
   synchronized long millis() {
-    long now = nanoClock.getAsLong();
-    runningNanos += Math.min(now - lastNanos, gapNanosMax);
-    lastNanos = now;
-    return runningNanos / 1_000_000;
+    return nanosAt(nanoClock.getAsLong()) / 1_000_000;
+  }
+
+  private long nanosAt(long now) {
+    return confirmedNanos + Math.min(now - confirmedAt, graceNanos);
   }
 }

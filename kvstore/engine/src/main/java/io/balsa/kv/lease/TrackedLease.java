@@ -23,7 +23,10 @@ final class TrackedLease {
   /** Whether the lease is from an earlier term and wasn't renewed since. Its deadline includes an election timeout. */
   boolean isInherited;
 
-  /** Whether the deadline has passed. An expired lease can't be renewed. */
+  /** Whether a renewal has added the lease before the leader has loaded all leases. */
+boolean isAdopted;
+
+/** Whether the deadline has passed. An expired lease can't be renewed. */
   boolean isExpired;
 
   /** Whether the log may contain a deadline for this lease, which the next renewal must clear. */

@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.raft.LogBatch;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
@@ -22,7 +23,12 @@ public interface Replica {
     return readBarrier();
   }
 
-  CompletableFuture<Void> transferLeadership(NodeId target);
+  /** See {@link RaftNode#readIndex}. */
+default CompletableFuture<Long> readIndex(Executor executor) { return readBarrier(executor); }
+
+CompletableFuture<LogBatch> readCommittedLog(long fromIndex);
+
+CompletableFuture<Void> transferLeadership(NodeId target);
 
   /** Returns the latest known term; 0 before the first election. Must be cheap: every response header contains it. */
   default long term() {
@@ -52,6 +58,10 @@ public interface Replica {
       public CompletableFuture<Long> readBarrier(Executor executor) {
         return node.readBarrier(executor);
       }
+
+@Override public CompletableFuture<Long> readIndex(Executor executor) { return node.readIndex(executor); }
+
+@Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return node.readCommittedLog(fromIndex); }
 
       @Override
       public CompletableFuture<Void> transferLeadership(NodeId target) {

@@ -123,7 +123,7 @@ class LessorTest {
     nanos += Duration.ofMinutes(1).toNanos();
     lessor.tick();
     assertThat(exists(7)).isTrue();
-    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(10);
+    assertThat(lessor.renew(7, "", PERMITTED).join()).isEqualTo(10);
     advance(10_300);
     assertThat(exists(7)).isFalse();
   }
@@ -195,7 +195,7 @@ class LessorTest {
         advance(standbyLessor, 500);
       } while (standbyLessor.timeToLive(7).join().orElseThrow().remainingSeconds() > 0);
       advance(standbyLessor, 60_000);
-      CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7, PERMITTED);
+      CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7, "", PERMITTED);
       follow(
           standbyLog,
           FollowedChanges.newBuilder().setPromoteAt(standby.events().currentRevision()));
@@ -219,7 +219,7 @@ class LessorTest {
     grant(7, 10);
     advance(9_000);
     int logSize = log.commands.size();
-    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(10);
+    assertThat(lessor.renew(7, "", PERMITTED).join()).isEqualTo(10);
     assertThat(log.commands).hasSize(logSize);
     advance(9_999);
     assertThat(exists(7)).isTrue();
@@ -230,7 +230,7 @@ class LessorTest {
   @Test
   void renewalOfUnknownLeaseReturnsZero() {
     lead();
-    assertThat(lessor.renew(99, PERMITTED).join()).isZero();
+    assertThat(lessor.renew(99, "", PERMITTED).join()).isZero();
   }
 
   @Test
@@ -252,7 +252,7 @@ class LessorTest {
     stepDown();
     advance(60_000);
     assertThat(exists(7)).isTrue();
-    assertFailsWith(lessor.renew(7, PERMITTED), KvError.NOT_LEADER);
+    assertFailsWith(lessor.renew(7, "", PERMITTED), KvError.NOT_LEADER);
     assertFailsWith(lessor.timeToLive(7), KvError.NOT_LEADER);
   }
 
@@ -266,7 +266,7 @@ class LessorTest {
     lead();
     grant(7, 10);
     replica.holdBarriers(true);
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     assertThat(renewal).isNotDone();
     // The member has stepped down without notifying the lessor, and the barrier passes through the
     // new leader.
@@ -321,7 +321,7 @@ class LessorTest {
     grant(7, 10);
     replica.holdProposals(true);
     advance(10_500);
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     assertThat(renewal).isNotDone();
     assertThat(exists(7)).isTrue();
     replica.holdProposals(false);
@@ -335,7 +335,7 @@ class LessorTest {
     grant(7, 10);
     replica.holdProposals(true);
     advance(10_500);
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     stepDown();
     assertFailsWith(renewal, KvError.LEADER_CHANGED);
   }
@@ -389,7 +389,7 @@ class LessorTest {
     lead();
     lessor.onLeaseGranted(granted, false);
     replica.holdBarriers(false);
-    assertThat(lessor.renew(7, PERMITTED)).isCompletedWithValue(10L);
+    assertThat(lessor.renew(7, "", PERMITTED)).isCompletedWithValue(10L);
     assertThat(state.leases().all()).containsExactly(granted);
   }
 
@@ -401,7 +401,7 @@ class LessorTest {
     replica.holdProposals(true);
     advance(250);
     lessor.onLeaseGranted(granted, false);
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     replica.holdProposals(false);
     assertThat(renewal).isCompletedWithValue(10L);
     assertThat(state.leases().all()).containsExactly(granted);
@@ -414,7 +414,7 @@ class LessorTest {
     replica.rejectNextProposal();
     advance(500);
     replica.rejectNextProposal();
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     assertThat(state.leases().all()).allMatch(LeaseRecord::isCheckpointed);
     assertThat(renewal).isNotDone();
     advance(250);
@@ -430,7 +430,7 @@ class LessorTest {
     for (int round = 0; round < 100; round++) {
       replica.holdProposals(true);
       var renewals =
-          LongStream.rangeClosed(1, 100).mapToObj(id -> lessor.renew(id, PERMITTED)).toList();
+          LongStream.rangeClosed(1, 100).mapToObj(id -> lessor.renew(id, "", PERMITTED)).toList();
       replica.holdProposals(false);
       assertThat(renewals).allMatch(renewal -> renewal.getNow(0L) == 10);
       advance(4_000);
@@ -463,7 +463,7 @@ class LessorTest {
     grant(7, 3600);
     advance(Duration.ofMinutes(21).toMillis());
     replica.holdProposals(true);
-    CompletableFuture<Long> renewal = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> renewal = lessor.renew(7, "", PERMITTED);
     assertThat(renewal).isNotDone();
     replica.holdProposals(false);
     assertThat(renewal.join()).isEqualTo(3600);
@@ -479,15 +479,15 @@ class LessorTest {
     replica.holdProposals(true);
     CompletableFuture<Void> first =
         lessor
-            .renew(7, PERMITTED)
+            .renew(7, "", PERMITTED)
             .thenRun(
                 () -> {
                   replica.holdProposals(true);
                   advance(Duration.ofMinutes(6).toMillis());
                 });
-    CompletableFuture<Long> delayed = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> delayed = lessor.renew(7, "", PERMITTED);
     replica.holdProposals(false);
-    CompletableFuture<Long> last = lessor.renew(7, PERMITTED);
+    CompletableFuture<Long> last = lessor.renew(7, "", PERMITTED);
     replica.holdProposals(false);
     assertThat(CompletableFuture.allOf(first, delayed, last)).isCompleted();
     lead();
@@ -502,7 +502,7 @@ class LessorTest {
     advance(Duration.ofMinutes(6).toMillis());
     stepDown();
     lead();
-    assertThat(lessor.renew(7, PERMITTED).join()).isEqualTo(3600);
+    assertThat(lessor.renew(7, "", PERMITTED).join()).isEqualTo(3600);
     replica.holdProposals(false);
     assertThat(log.commands.get(log.commands.size() - 1).hasLeaseCheckpoint()).isTrue();
     lead();
@@ -525,7 +525,7 @@ class LessorTest {
         new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
     replica.holdBarriers(false);
     lessor.tick();
-    assertThat(lessor.renew(7, PERMITTED)).isCompletedWithValue(0L);
+    assertThat(lessor.renew(7, "", PERMITTED)).isCompletedWithValue(0L);
   }
 
   @Test
@@ -617,7 +617,7 @@ class LessorTest {
         ttls.put(nextId++, ttl);
       } else if (action < 55 && !ttls.isEmpty()) {
         long id = nextId - 1 - random.nextInt(ttls.size());
-        long ttl = lessor.renew(id, PERMITTED).join();
+        long ttl = lessor.renew(id, "", PERMITTED).join();
         assertThat(ttl).as("%s: lease %d", name, id).isEqualTo(exists(id) ? ttls.get(id) : 0L);
         if (ttl > 0) {
           guarantee(id, ttl);

@@ -1,5 +1,8 @@
 package io.balsa.kv.lease;
 
+import io.balsa.raft.model.Entry;
+import java.util.concurrent.Executor;
+import io.balsa.raft.LogBatch;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.KvCommand;
@@ -46,11 +49,23 @@ public final class LocalTestReplica implements Replica {
       this.state = state;
     }
 
-    synchronized Outcome<KvResult> append(Bytes command) {
-      commands.add(CommandCodec.decode(command));
-      EntryId id = new EntryId(term, index.incrementAndGet());
-      return new Outcome.Committed<>(id, state.apply(id, command));
-    }
+    /** While closed, commands are committed, but not applied. */
+private final Gate applying = new Gate();
+
+private final List<Entry> unapplied = new ArrayList<>();
+
+void holdApply(boolean hold) { applying.close(hold); }
+
+synchronized CompletableFuture<Outcome<KvResult>> append(Bytes command) {
+commands.add(CommandCodec.decode(command));
+EntryId id = new EntryId(term, index.incrementAndGet());
+unapplied.add(Entry.command(id, command));
+CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
+applying.run(() -> { unapplied.remove(0); outcome.complete(new Outcome.Committed<>(id, state.apply(id, command))); });
+return outcome;
+}
+
+synchronized LogBatch unappliedFrom(long fromIndex) { return new LogBatch(unapplied.stream().filter(entry -> entry.index() >= fromIndex).toList()); }
   }
 
   public static final MemberId SELF = new MemberId(1);
@@ -140,18 +155,22 @@ public final class LocalTestReplica implements Replica {
       return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
-    proposals.run(() -> outcome.complete(log.append(command)));
+    proposals.run(() -> { var unused = log.append(command).thenAccept(outcome::complete); });
     return outcome;
   }
 
   @Override
   public CompletableFuture<Long> readBarrier() {
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    barriers.run(() -> passed.complete(log.index.get()));
+    barriers.run(() -> log.applying.run(() -> passed.complete(log.index.get()))); return passed; }
+
+@Override public CompletableFuture<Long> readIndex(Executor executor) { CompletableFuture<Long> passed = new CompletableFuture<>(); barriers.run(() -> passed.complete(log.index.get()));
     return passed;
   }
 
-  @Override
+  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return CompletableFuture.completedFuture(log.unappliedFrom(fromIndex)); }
+
+@Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     throw new UnsupportedOperationException("not supported by this test replica");
   }
@@ -182,9 +201,7 @@ public final class LocalTestReplica implements Replica {
         log.term,
         last,
         last,
-        last,
-        0,
-        0,
+        log.state.lastApplied().index(), 0, 0,
         Membership.NONE,
         EntryId.ZERO,
         Membership.NONE,

@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.raft.LogBatch;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.raft.NodeStatus;
@@ -29,7 +30,9 @@ public final class ImmediateReplica implements Replica {
     return CompletableFuture.completedFuture(state.lastApplied().index());
   }
 
-  @Override
+  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { throw new UnsupportedOperationException("not used in tests"); }
+
+@Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     throw new UnsupportedOperationException("not used in tests");
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.raft.LogBatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -219,7 +220,9 @@ final class RequestRouterTest {
           : CompletableFuture.failedFuture(new ReadFailedException(RejectReason.NO_LEADER));
     }
 
-    @Override
+    @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { throw new UnsupportedOperationException("not used in tests"); }
+
+@Override
     public CompletableFuture<Void> transferLeadership(NodeId target) {
       throw new UnsupportedOperationException("not used in this test");
     }

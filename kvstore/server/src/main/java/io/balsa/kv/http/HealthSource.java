@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.kv.proto.AlarmType;
 import java.util.Collection;
 import java.util.Optional;
@@ -13,7 +14,10 @@ public interface HealthSource {
 
   Collection<AlarmType> alarms();
 
-  boolean hasLeader();
+  /** Returns the work that makes no progress; empty if there is none. */
+Optional<Stall> stall();
+
+boolean hasLeader();
 
   boolean isLearner();
 

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.raft.model.Stall;
 import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.proto.AlarmType;
@@ -30,7 +31,9 @@ final class MemberHealth implements HealthSource {
     return member.state().alarms().active().stream().map(Alarm::type).toList();
   }
 
-  @Override
+  @Override public Optional<Stall> stall() { return member.node().status().stall(); }
+
+@Override
   public boolean hasLeader() {
     return member.hasLeader();
   }

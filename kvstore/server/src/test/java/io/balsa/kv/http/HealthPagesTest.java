@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.raft.model.Stall;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
@@ -20,7 +21,7 @@ final class HealthPagesTest {
   private final ScriptedMember member = new ScriptedMember();
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
-  private static final class ScriptedMember implements HealthSource {
+  private static final class ScriptedMember implements HealthSource { volatile Optional<Stall> stall = Optional.empty();
     private List<AlarmType> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
@@ -37,7 +38,9 @@ final class HealthPagesTest {
       return alarms;
     }
 
-    @Override
+    @Override public Optional<Stall> stall() { return stall; }
+
+@Override
     public boolean hasLeader() {
       return hasLeader;
     }

@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import io.balsa.raft.LogBatch;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvResult;
 import io.balsa.raft.NodeStatus;
@@ -27,7 +28,9 @@ abstract class ReplicaWithBug implements Replica {
     return node.readBarrier();
   }
 
-  @Override
+  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return node.readCommittedLog(fromIndex); }
+
+@Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     return node.transferLeadership(target);
   }

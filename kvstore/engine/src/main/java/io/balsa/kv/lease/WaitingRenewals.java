@@ -1,0 +1,173 @@
+package io.balsa.kv.lease;
+
+import io.balsa.kv.proto.command.LeaseDeadlines;
+import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.request.Replica;
+import io.balsa.kv.state.LeaseView;
+import io.balsa.raft.NodeStatus;
+import java.util.Set;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The renewals that wait for their read barrier or their permission. While the state machine is behind, this class lets
+ * those overtake it that no committed command affects (decision 72). Confined to the lessor's lane, except for
+ * {@link #add}.
+ */
+final class WaitingRenewals {
+  /*
+   * A round takes the waiting renewals, confirms the leadership, and reads the log from the applied index to the read
+   * index. If none of these commands affects a renewal, the applied state gives the answer of the state at the read index.
+   */
+  private static final Logger LOG = LoggerFactory.getLogger(WaitingRenewals.class);
+
+  private final Replica replica;
+  private final LeaseView leases;
+  private final Executor lane;
+  private final Listener lessor;
+  private final ApplyBacklog backlog = new ApplyBacklog();
+
+  /** In the order of their arrival. Guarded by its own monitor. */
+  private final Set<Renewal> waiting = new LinkedHashSet<>();
+
+  // The work that was unfinished at an earlier tick: the last entry of the log, and the oldest renewal.
+  private long timedIndex;
+  private @Nullable Renewal timedRenewal;
+
+  private volatile boolean isBehind;
+  private boolean isInRound;
+  private boolean isRoundDue;
+
+  /**
+   * @param admitted completes with the confirmed term once the renewal is permitted; empty if the lease is already known
+   *     not to exist
+   */
+  record Renewal(long id, String user, Supplier<CompletableFuture<Void>> permission, CompletableFuture<OptionalLong> admitted) {}
+
+  /** Receives the findings of a round, on the lane. */
+  interface Listener {
+    /** Called before a renewal of this lease overtakes the state machine. */
+    void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline);
+
+    void onCommitted(LeaseDeadlines checkpoint);
+  }
+
+  WaitingRenewals(Replica replica, LeaseView leases, Executor lane, Listener lessor) {
+    this.replica = replica;
+    this.leases = leases;
+    this.lane = lane;
+    this.lessor = lessor;
+  }
+
+  /** Adds a renewal until it is admitted or fails. Thread-safe. */
+  void add(Renewal renewal) {
+    if (renewal.admitted().isDone()) {
+      return;
+    }
+    synchronized (waiting) {
+      waiting.add(renewal);
+    }
+    var unused = renewal.admitted().whenComplete((term, failure) -> {
+      synchronized (waiting) {
+        waiting.remove(renewal);
+      }
+    });
+    if (isBehind) {
+      lane.execute(this::startRound);
+    }
+  }
+
+  /**
+   * Returns whether all renewals can succeed: the work of the previous tick is done. Starts a round if necessary.
+   *
+   * @param awaitsCheckpoint whether a renewal waits for the commit of a checkpoint
+   */
+  boolean tick(boolean awaitsCheckpoint) {
+    NodeStatus status = replica.status();
+    Renewal oldest;
+    synchronized (waiting) {
+      oldest = waiting.isEmpty() ? null : waiting.iterator().next();
+    }
+    // The timed entry may have been truncated.
+    isBehind = status.appliedIndex() < Math.min(timedIndex, status.lastIndex());
+    boolean isWaiting = timedRenewal != null && !timedRenewal.admitted().isDone();
+    timedRenewal = oldest;
+    if (!isBehind) {
+      timedIndex = status.lastIndex();
+    } else if (oldest != null || awaitsCheckpoint) {
+      startRound();
+    }
+    return !isBehind && !isWaiting;
+  }
+
+  private void startRound() {
+    isRoundDue = isInRound;
+    NodeStatus before = replica.status();
+    if (isInRound || !before.isLeader()) {
+      return;
+    }
+    isInRound = true;
+    List<Renewal> renewals;
+    synchronized (waiting) {
+      renewals = List.copyOf(waiting);
+    }
+    var unused =
+        replica
+            .readIndex(lane)
+            .thenComposeAsync(this::readBacklog, lane)
+            .thenComposeAsync(read -> admit(renewals, before.term()), lane)
+            .whenCompleteAsync((done, failure) -> endRound(failure), lane);
+  }
+
+  private void endRound(@Nullable Throwable failure) {
+    isInRound = false;
+    if (failure != null) {
+      LOG.debug("a renewal must wait for the state machine: {}", failure.toString());
+    }
+    if (isRoundDue) {
+      startRound();
+    }
+  }
+
+  private CompletableFuture<Void> readBacklog(long readIndex) {
+    backlog.onApplied(replica.status().appliedIndex());
+    if (backlog.nextIndex() > readIndex) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return replica.readCommittedLog(backlog.nextIndex()).thenComposeAsync(batch -> {
+      backlog.add(batch, lessor::onCommitted);
+      return readBacklog(readIndex);
+    }, lane);
+  }
+
+  /** A renewal without permission keeps waiting, because a command of the backlog may give the permission. */
+  private CompletableFuture<Void> admit(List<Renewal> renewals, long term) {
+    NodeStatus after = replica.status();
+    if (!after.isLeader() || after.term() != term) {
+      throw KvError.LEADER_CHANGED.exception();
+    }
+    return CompletableFuture.allOf(
+        renewals.stream()
+            .filter(renewal -> !renewal.admitted().isDone())
+            .filter(renewal -> !backlog.mayPreventRenewal(renewal.id(), renewal.user()))
+            .map(renewal -> CompletableFuture.completedFuture(renewal.permission()).thenCompose(Supplier::get).thenRunAsync(() -> admit(renewal, term), lane))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private void admit(Renewal renewal, long term) {
+    Optional<LeaseRecord> found = leases.lookup(renewal.id());
+    if (!backlog.mayGrant(found)) {
+      found.ifPresent(lease -> lessor.beforeRenewal(term, lease, backlog.maySetDeadlines()));
+      renewal.admitted().complete(found.isPresent() ? OptionalLong.of(term) : OptionalLong.empty());
+    }
+  }
+}
