@@ -1,5 +1,6 @@
 package io.balsa.kv.simulator;
 
+import io.balsa.kv.simulator.lease.LongStall;
 import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
@@ -66,7 +67,7 @@ final class Workloads {
           sometimes("locks", 35, LockWorkload::new),
           sometimes("standby", 12, StandbyWorkload::new).excluding("prefixes"),
           sometimes("prefixes", 20, PrefixWorkload::new),
-          sometimes("rates", 8, RateWorkload::new).excluding("short-terms"),
+          sometimes("rates", 8, RateWorkload::new).excluding("long-stall", "short-terms"),
 
           // The operator's tools.
           sometimes("maintenance", 30, MaintenanceWorkload::new),
@@ -76,8 +77,8 @@ final class Workloads {
           // The environment.
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),
-          // Before the faults, because its oracle can exclude drifting clocks.
-          sometimes("short-terms", 15, ShortTerms::new),
+          // Before the faults, because their oracle can exclude drifting clocks.
+          sometimes("long-stall", 15, LongStall::new), sometimes("short-terms", 15, ShortTerms::new),
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new),
@@ -100,8 +101,7 @@ final class Workloads {
       return excluding(
           "keys",
           "watches",
-          "leases",
-          "short-terms",
+          "leases", "long-stall", "short-terms",
           "locks",
           "standby",
           "maintenance",

@@ -23,7 +23,10 @@ final class Incarnation {
   /** The time before which it must not expire. */
   long promisedNanos;
 
-  /** The latest time at which a renewal was received or answered. */
+  /** The highest commit index at the latest promise. The state may lack the entry that has cleared its checkpoint. */
+long promisedAtIndex;
+
+/** The latest time at which a renewal was received or answered. */
   long renewedNanos;
 
   /** The time from the replicated lease clock to its deadline, if it has a checkpoint. */

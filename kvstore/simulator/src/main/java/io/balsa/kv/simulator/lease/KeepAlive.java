@@ -21,7 +21,8 @@ public final class KeepAlive implements Receiver<LeaseKeepAliveResponse> {
   private final SimClient client;
   private @Nullable SimCall stream;
   private long heardNanos;
-  private int unanswered;
+  private long renewedNanos;
+private int unanswered;
   private boolean isFinished;
 
   /** The lease that is renewed periodically; 0 for none. */
@@ -66,13 +67,16 @@ public final class KeepAlive implements Receiver<LeaseKeepAliveResponse> {
     }
   }
 
-  public boolean hasEnded() {
+  /** Returns the time of the latest successful renewal. */
+long renewedNanos() { return renewedNanos; }
+
+public boolean hasEnded() {
     return isFinished && (stream == null || !stream.isOpen());
   }
 
   @Override
   public void onResponse(LeaseKeepAliveResponse response) {
-    unanswered--;
+    unanswered--; if (response.getTTL() > 0) { renewedNanos = run.now(); }
     heardNanos = run.now();
     if (response.getTTL() == 0 && response.getID() == kept) {
       kept = 0;

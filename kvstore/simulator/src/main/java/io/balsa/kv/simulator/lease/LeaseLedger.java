@@ -74,7 +74,10 @@ public final class LeaseLedger implements MemberListener {
     return Optional.ofNullable(existing.get(id));
   }
 
-  Collection<Incarnation> existing() {
+  /** Returns the last entry that any member has applied. */
+long newestIndex() { return newestIndex; }
+
+Collection<Incarnation> existing() {
     return existing.values();
   }
 

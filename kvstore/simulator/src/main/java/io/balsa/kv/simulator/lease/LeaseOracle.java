@@ -1,5 +1,10 @@
 package io.balsa.kv.simulator.lease;
 
+import java.util.ArrayList;
+import java.util.function.LongSupplier;
+import io.balsa.kv.engine.Engine;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
@@ -16,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Checks that no lease ends early, that every abandoned lease ends, and that keys end together with their lease. */
-public final class LeaseOracle implements Workload {
+public final class LeaseOracle implements Workload, MemberListener {
   /** The run waits for the end of all leases with at most this TTL. */
   public static final int SHORT_TTL_SECONDS = 3;
 
@@ -40,6 +45,10 @@ public final class LeaseOracle implements Workload {
   private long stableTerm;
 
   private long stableSinceNanos;
+private long stalledUntilNanos;
+
+/** The commit index of each process, also of those that have ended since they answered a renewal. */
+private final List<LongSupplier> commitIndexes = new ArrayList<>();
 
   private LeaseOracle(StoreRun run) {
     this.run = run;
@@ -66,21 +75,26 @@ public final class LeaseOracle implements Workload {
 
   @Override
   public void start() {
-    run.cluster().addListener(ledger);
+    run.cluster().addListener(ledger); run.cluster().addListener(this);
     run.cluster().clients().observe(responses);
     history.addListener((revision, events) -> events.forEach(this::checkKey));
     run.every(250 * MILLI, this::checkLiveness);
     run.every(100 * MILLI, () -> ledger.existing().forEach(this::checkCheckpoint));
   }
 
-  /** Records that all leases have their full TTL from now on. */
+  @Override public void onOpened(MemberProcess process, Engine engine) { commitIndexes.add(() -> engine.context().node().status().commitIndex()); }
+
+/** Records that all leases have their full TTL from now on. */
   public void promiseAll() {
     ledger.existing().forEach(lease -> promise(lease, run.now()));
   }
 
-  void promise(Incarnation lease, long fromNanos) {
+  /** Announces a stall after the faults have ended. No leader is stable meanwhile. */
+void onStall(long nanos) { stalledUntilNanos = run.now() + nanos; }
+
+void promise(Incarnation lease, long fromNanos) {
     lease.promisedNanos = Math.max(lease.promisedNanos, fromNanos + lease.ttlSeconds * SECOND);
-    lease.renewedNanos = run.now();
+    lease.renewedNanos = run.now(); lease.promisedAtIndex = commitIndexes.stream().mapToLong(LongSupplier::getAsLong).max().orElse(0);
     if (lease.hasExpired) {
       checkEnd(lease, lease.endNanos, lease.promisedNanos);
     }
@@ -96,8 +110,8 @@ public final class LeaseOracle implements Workload {
         promisedNanos / MILLI);
   }
 
-  /** A new leader may continue from the checkpoint at any time. */
-  private void checkCheckpoint(Incarnation lease) {
+  /** A new leader may continue from the checkpoint at any time, after applying all committed entries. */
+  private void checkCheckpoint(Incarnation lease) { if (ledger.newestIndex() < lease.promisedAtIndex) { return; }
     lease.checkpointMillis.ifPresent(
         millis -> checkEnd(lease, run.now() + millis * MILLI, lease.promisedNanos));
   }
@@ -161,7 +175,7 @@ public final class LeaseOracle implements Workload {
             .flatMap(SimCluster::status)
             .map(NodeStatus::term)
             .orElse(0L);
-    if (term == 0 || term != stableTerm) {
+    if (term == 0 || run.now() < stalledUntilNanos || term != stableTerm) {
       stableTerm = term;
       stableSinceNanos = run.now();
       return;
