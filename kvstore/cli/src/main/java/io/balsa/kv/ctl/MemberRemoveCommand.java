@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** {@code balsactl member remove}. */
 @Command(
     name = "remove",
-    description = "Removes members from the cluster. Their processes exit with code 3.")
+    description = "Removes members from the cluster. Their processes exit with code 4.")
 final class MemberRemoveCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MEMBER", arity = "1..*", description = "Names or ids of members.")
   private List<String> members = List.of();

@@ -1,5 +1,8 @@
 package io.balsa.kv.daemon;
 
+import com.google.common.base.Throwables;
+import java.util.logging.LogManager;
+import io.balsa.kv.daemon.log.JulBridge;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.balsa.kv.daemon.log.LogFlags;
 import io.balsa.kv.daemon.log.LogSettings;
@@ -31,14 +34,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The program {@code balsa}. Exit codes: 0 after a requested stop, 1 if the member can't start or continue, 2 for an
- * invalid command line, 3 if the member was removed from its cluster and must not be restarted. For every code except
- * 0, stderr contains an explanation.
+ * invalid command line, 3 if it has run out of memory or threads, 4 if it was removed from its cluster and must not be
+ * restarted. For every code except 0, stderr contains an explanation.
  */
 public final class BalsaMain {
   private static final int STOPPED = 0;
   private static final int FAILED = 1;
   private static final int INVALID_USAGE = 2;
-  private static final int REMOVED = 3;
+  
+/** The code of {@code -XX:+ExitOnOutOfMemoryError}, which covers neither direct memory nor threads. */
+private static final int OUT_OF_MEMORY = 3;
+
+private static final int REMOVED = 4;
+
+/** The time after which the process exits without its explanation, because stderr is blocked. */
+private static final long PRINT_MILLIS_MAX = 2_000;
 
   /** The process exits after this time even if closing takes longer. Acknowledged writes are already durable. */
   private static final long STOP_MILLIS_MAX = 15_000;
@@ -55,8 +65,7 @@ public final class BalsaMain {
 
   private BalsaMain() {}
 
-  public static void main(String[] args) {
-    SerialHeap.ofJvm()
+  public static void main(String[] args) { SerialHeap.ofJvm()
         .map(heap -> new HeapSizer(heap, System::nanoTime))
         .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
     if (Boolean.getBoolean(CompilerAdvice.PROPERTY)) {
@@ -73,7 +82,7 @@ public final class BalsaMain {
 
   /** Runs the program without the periodic tasks of a JVM. */
   public static void runAndExit(String[] args) {
-    disableDnsCache();
+    Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught); disableDnsCache();
     int code = run(List.of(args), MemberEnvironment.SYSTEM);
     if (code != STOPPED) {
       System.exit(code);
@@ -113,10 +122,9 @@ public final class BalsaMain {
     } catch (RemovedException e) {
       return fail(REMOVED, e);
     } catch (StartupException e) {
-      return fail(FAILED, e);
+      return fail(exitCodeOf(e), e);
     } catch (RuntimeException e) {
-      LoggerFactory.getLogger(BalsaMain.class).error("unexpected error: can't start the member", e);
-      return FAILED;
+      LoggerFactory.getLogger(BalsaMain.class).error("unexpected error: can't start the member", e); return exitCodeOf(e);
     }
   }
 
@@ -148,8 +156,7 @@ public final class BalsaMain {
         return fail(REMOVED, removed);
       }
       log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
-      exitCode.set(FAILED);
-      return FAILED;
+      exitCode.set(exitCodeOf(e)); return exitCode.get();
     }
   }
 
@@ -158,24 +165,38 @@ public final class BalsaMain {
    * with a code other than 0 after a signal, and a supervisor would report a failure.
    */
   private static void stop(KvServer server, int exitCode) {
-    Thread closing = new Thread(server::close, "balsa-close");
-    closing.setDaemon(true);
-    closing.start();
-    try {
-      closing.join(STOP_MILLIS_MAX);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    Runtime.getRuntime().halt(exitCode);
-  }
+    runBounded("balsa-close", server::close, STOP_MILLIS_MAX);
+LogSetup.flush();
+Runtime.getRuntime().halt(exitCode); }
+
+/** Runs a task that may hang, and waits for it only for a limited time. */
+private static void runBounded(String name, Runnable task, long millisMax) {
+Thread thread = new Thread(task, name);
+thread.setDaemon(true);
+thread.start();
+try { thread.join(millisMax); } catch (InterruptedException e) { Thread.currentThread().interrupt(); }
+}
+
+private static int exitCodeOf(Throwable failure) {
+return Throwables.getCausalChain(failure).stream().anyMatch(OutOfMemoryError.class::isInstance) ? OUT_OF_MEMORY : FAILED;
+}
+
+/** Ends the process if a thread has ended for lack of memory. An orderly stop would need memory and threads itself. */
+private static void onUncaught(Thread thread, Throwable failure) {
+try {
+LoggerFactory.getLogger(BalsaMain.class).error("the thread {} has failed", thread.getName(), failure);
+LogSetup.flush();
+} finally {
+if (exitCodeOf(failure) == OUT_OF_MEMORY) { Runtime.getRuntime().halt(OUT_OF_MEMORY); }
+}}
 
   private static void configureLogging(LogSettings settings) {
     LogSetup.use(settings);
-    GRPC_LOG.setLevel(Level.SEVERE);
+    LogManager.getLogManager().reset(); Logger.getLogger("").addHandler(new JulBridge()); GRPC_LOG.setLevel(Level.SEVERE);
   }
 
   private static int fail(int exitCode, RuntimeException e) {
-    System.err.println("balsa: " + e.getMessage());
+    LogSetup.flush(); runBounded("balsa-exit", () -> System.err.println("balsa: " + e.getMessage()), PRINT_MILLIS_MAX);
     return exitCode;
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.kv.admin;
 
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.lease.LeaseFeature;
@@ -15,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 public final class AdminFeature implements Feature {
   private final PeerCalls peers;
   private final MemberReport report;
-  private final AdminService service;
+  private final DiagnosticLane reports;
+private final AdminService service;
 
   public AdminFeature(
       MemberContext context,
@@ -25,7 +27,7 @@ public final class AdminFeature implements Feature {
       LeaseFeature leases,
       BackupFeature backup,
       long quotaBytes) {
-    this.peers = peers;
+    this.peers = peers; this.reports = new DiagnosticLane(context.runtime(), "kv-status");
     ElectionHistory elections = new ElectionHistory(context.runtime()::currentTimeMillis);
     context.node().addListener(elections::onStatus);
     this.report =
@@ -36,10 +38,10 @@ public final class AdminFeature implements Feature {
             new MemberReport.Counts(
                 watches.hub()::watcherCount, leases::count, backup::status, quotaBytes));
     this.service =
-        new AdminService(context, peers, new StatusCollector(context, peers, report::details));
+        new AdminService(context, peers, new StatusCollector(context, peers, () -> reports.run(report::details)));
   }
 
-  /** Returns the current details of this member. */
+  /** Returns the current details of this member. May wait for the store. */
   public MemberDetails details() {
     return report.details();
   }
@@ -54,6 +56,6 @@ public final class AdminFeature implements Feature {
 
     peers.serve(PeerMethod.MOVE_LEADER, service::moveLeaderLocally);
     peers.serve(
-        PeerMethod.DETAILS, (request, caller) -> CompletableFuture.completedFuture(details()));
+        PeerMethod.DETAILS, (request, caller) -> reports.run(report::details));
   }
 }

@@ -32,13 +32,13 @@ final class StatusCollector {
 
   private final MemberContext context;
   private final PeerCalls peers;
-  private final Supplier<MemberDetails> self;
+  private final Supplier<CompletableFuture<MemberDetails>> self;
 
   // Guarded by this.
   private @Nullable CompletableFuture<ClusterStatusResponse> latest;
   private long startNanos;
 
-  StatusCollector(MemberContext context, PeerCalls peers, Supplier<MemberDetails> self) {
+  StatusCollector(MemberContext context, PeerCalls peers, Supplier<CompletableFuture<MemberDetails>> self) {
     this.context = context;
     this.peers = peers;
     this.self = self;
@@ -64,7 +64,7 @@ final class StatusCollector {
   private CompletableFuture<MemberStatus.Builder> ask(Member member) {
     CompletableFuture<MemberDetails> details =
         member.getID() == context.self().value()
-            ? CompletableFuture.completedFuture(self.get())
+            ? self.get()
             : peers.call(
                 new MemberId(member.getID()).toNodeId(),
                 PeerMethod.DETAILS,

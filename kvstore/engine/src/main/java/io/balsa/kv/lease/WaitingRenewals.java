@@ -93,7 +93,10 @@ final class WaitingRenewals {
    */
   boolean tick(boolean awaitsCheckpoint) {
     NodeStatus status = replica.status();
-    Renewal oldest;
+    if (!status.isLeader()) {
+// Their barrier may wait for a stalled state machine, while the next leader could answer them.
+snapshot().forEach(renewal -> renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
+} Renewal oldest;
     synchronized (waiting) {
       oldest = waiting.isEmpty() ? null : waiting.iterator().next();
     }
@@ -109,17 +112,16 @@ final class WaitingRenewals {
     return !isBehind && !isWaiting;
   }
 
-  private void startRound() {
+  private List<Renewal> snapshot() { synchronized (waiting) { return List.copyOf(waiting); } }
+
+private void startRound() {
     isRoundDue = isInRound;
     NodeStatus before = replica.status();
     if (isInRound || !before.isLeader()) {
       return;
     }
     isInRound = true;
-    List<Renewal> renewals;
-    synchronized (waiting) {
-      renewals = List.copyOf(waiting);
-    }
+    List<Renewal> renewals = snapshot();
     var unused =
         replica
             .readIndex(lane)

@@ -1,5 +1,6 @@
 package io.balsa.kv.maintenance;
 
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
@@ -45,6 +46,7 @@ public final class MaintenanceService implements AutoCloseable {
   private final QuotaEnforcer quota;
   private final DowngradeValidator downgrades;
   private final SnapshotStreams snapshots;
+private final DiagnosticLane reports;
 
   /** A single thread, because a hash reads all data. Several at a time would delay the reads of other clients. */
   private final Scheduler hashes;
@@ -56,11 +58,11 @@ public final class MaintenanceService implements AutoCloseable {
     this.quota = quota;
     this.hashes = Scheduler.ofThreads(member.runtime(), "kv-hash", 1);
     this.snapshots = new SnapshotStreams(member.runtime(), state, member.members());
-    this.downgrades = new DowngradeValidator(router, state);
+    this.reports = new DiagnosticLane(member.runtime(), "kv-status"); this.downgrades = new DowngradeValidator(router, state);
   }
 
   void serve(Handlers handlers) {
-    handlers.unary(Rpc.STATUS, this::status);
+    handlers.unary(Rpc.STATUS, (request, call) -> reports.run(this::status));
     handlers.unary(Rpc.ALARM, this::alarm);
     handlers.unary(Rpc.DEFRAGMENT, this::defragment);
     handlers.unary(Rpc.DOWNGRADE, this::downgrade);
@@ -71,7 +73,7 @@ public final class MaintenanceService implements AutoCloseable {
     handlers.unary(Rpc.FOLLOW, this::follow);
   }
 
-  private CompletableFuture<StatusResponse> status(StatusRequest request, Call call) {
+  private StatusResponse status() {
     NodeStatus node = router.replica().status();
     StatusResponse.Builder status =
         StatusResponse.newBuilder()
@@ -91,7 +93,7 @@ public final class MaintenanceService implements AutoCloseable {
             leader -> status.setLeader(MemberId.of(leader).value()),
             () -> status.addErrors(KvError.NO_LEADER.text()));
     state.alarms().active().forEach(alarm -> status.addErrors(alarm.toString()));
-    return CompletableFuture.completedFuture(status.build());
+    return status.build();
   }
 
   private CompletableFuture<AlarmResponse> alarm(AlarmRequest request, Call call) {

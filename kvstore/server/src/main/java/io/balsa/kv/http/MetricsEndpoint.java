@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.metrics.MemberMetrics;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
@@ -20,23 +21,23 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /metrics} in the format that the request's Accept header selects. The parameter {@code name[]} selects
- * metrics. Runs on separate threads, because some metrics require blocking system calls.
+ * metrics. Runs on a lane of its own, because some metrics require blocking system calls.
  */
 public final class MetricsEndpoint implements HttpHandler {
   private static final Logger log = LoggerFactory.getLogger(MetricsEndpoint.class);
 
   private final ExpositionFormats formats = ExpositionFormats.init();
   private final MemberMetrics metrics;
-  private final Executor threads;
+  private final DiagnosticLane lane;
 
-  public MetricsEndpoint(MemberMetrics metrics, Executor threads) {
+  public MetricsEndpoint(MemberMetrics metrics, DiagnosticLane lane) {
     this.metrics = metrics;
-    this.threads = threads;
+    this.lane = lane;
   }
 
   @Override
   public void handle(HttpExchange exchange) {
-    threads.execute(() -> exchange.respond(scrape(exchange)));
+    var unused = lane.run(() -> scrape(exchange)).exceptionally(failure -> HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, HealthEndpoint.reason(failure) + "\n")).thenAccept(exchange::respond);
   }
 
   private HttpReply scrape(HttpExchange exchange) {

@@ -49,7 +49,7 @@ final class MemberHealth implements HealthSource {
       // A read barrier would delay the response beyond the timeout of most probes.
       return CompletableFuture.failedFuture(new IllegalStateException("the member isn't ready"));
     }
-    CompletableFuture<Void> barrier =
+    Optional<Stall> stall = stall(); if (!serializable && stall.isPresent()) { return CompletableFuture.failedFuture(new IllegalStateException(stall.get().toString())); } CompletableFuture<Void> barrier =
         serializable ? CompletableFuture.completedFuture(null) : member.router().readBarrier();
     return barrier.thenRun(this::readLocally);
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import java.time.Duration;
 import io.balsa.raft.model.Stall;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,7 +22,7 @@ final class HealthPagesTest {
   private final ScriptedMember member = new ScriptedMember();
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
-  private static final class ScriptedMember implements HealthSource { volatile Optional<Stall> stall = Optional.empty();
+  private static final class ScriptedMember implements HealthSource { private Optional<Stall> stall = Optional.empty();
     private List<AlarmType> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
@@ -109,7 +110,7 @@ final class HealthPagesTest {
   @Test
   void verboseProbesListChecks() {
     assertThat(get("/livez")).isEqualTo("200 ok\n");
-    assertThat(get("/livez?verbose")).isEqualTo("200 [+]serializable_read ok\nok\n");
+    assertThat(get("/livez?verbose")).isEqualTo("200 [+]serializable_read ok\n[+]progress ok\nok\n");
     assertThat(get("/readyz")).isEqualTo("200 ok\n");
     assertThat(get("/readyz?verbose"))
         .isEqualTo(
@@ -119,10 +120,11 @@ final class HealthPagesTest {
             [+]linearizable_read ok
             [+]non_learner ok
             [+]caught_up ok
+            [+]progress ok
             ok
             """);
     assertThat(get("/readyz?verbose&exclude=linearizable_read&exclude=non_learner&exclude=other"))
-        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\nok\n");
+        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\n[+]progress ok\nok\n");
   }
 
   @Test
@@ -137,11 +139,22 @@ final class HealthPagesTest {
             [-]linearizable_read failed: range error: etcdserver: request timed out
             [+]non_learner ok
             [+]caught_up ok
+            [+]progress ok
             """);
     assertThat(get("/readyz?exclude=linearizable_read")).isEqualTo("200 ok\n");
   }
 
-  @Test
+  @Test void stallEndsReadinessAtOnceAndLivenessOnlyIfARestartMayHelp() {
+member.stall = Optional.of(new Stall(Stall.Kind.APPLY, Duration.ofSeconds(2), false));
+assertThat(get("/readyz")).startsWith("503 ").contains("2000 ms in applying commands");
+assertThat(get("/livez")).startsWith("200 ");
+member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), true));
+assertThat(get("/livez")).startsWith("200 ");
+member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), false));
+assertThat(get("/livez")).startsWith("503 ").contains("writing the log");
+}
+
+@Test
   void everyCheckHasItsOwnPage() {
     member.isLearner = true;
     member.alarms = List.of(AlarmType.CORRUPT);

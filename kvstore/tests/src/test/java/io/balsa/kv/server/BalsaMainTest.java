@@ -50,7 +50,15 @@ final class BalsaMainTest {
     }
   }
 
-  @Test
+  @Test void lackOfDirectMemoryExitsWithCodeThree() throws Exception {
+Process process = balsa(List.of("-XX:MaxDirectMemorySize=1k"), "--data-dir=" + dir.resolve("data"), "--listen-client-urls=http://127.0.0.1:" + FreePorts.take(), "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
+try {
+assertThat(process.waitFor(100, TimeUnit.SECONDS)).isTrue();
+assertThat(process.exitValue()).as(output(process)).isEqualTo(3);
+} finally { process.destroyForcibly(); }
+}
+
+@Test
   void sigtermStopsServerWithExitCodeZero() throws Exception {
     int clientPort = FreePorts.take();
     int peerPort = FreePorts.take();
@@ -85,7 +93,9 @@ final class BalsaMainTest {
     return output;
   }
 
-  private static Process balsa(String... args) throws IOException {
+  private static Process balsa(String... args) throws IOException { return balsa(List.of(), args); }
+
+private static Process balsa(List<String> options, String... args) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -94,7 +104,7 @@ final class BalsaMainTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 BalsaMain.class.getName()));
-    command.addAll(List.of(args));
+    command.addAll(1, options); command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     // The JVM prints an extra line if it finds options in these variables.
     builder

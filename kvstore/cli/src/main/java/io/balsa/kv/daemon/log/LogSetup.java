@@ -1,5 +1,6 @@
 package io.balsa.kv.daemon.log;
 
+import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -59,7 +60,19 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
   }
 
-  @Override
+  /** Blocks until the queued lines are written, but not for long. Call this before {@link Runtime#halt}. */
+public static void flush() {
+if (isLoaded && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).iteratorForAppenders().forEachRemaining(appender -> { if (appender instanceof QueuedAppender queue) { queue.flush(); } });
+}}
+
+private static void flushAtExit() {
+try { Runtime.getRuntime().addShutdownHook(new Thread(LogSetup::flush, "balsa-log-flush")); }
+catch (IllegalStateException e) {
+// The process is already ending.
+}}
+
+@Override
   public ExecutionStatus configure(LoggerContext context) {
     isLoaded = true;
     LogSettings settings = chosen;
@@ -69,20 +82,20 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     }
     configure(context, settings == null ? LogSettings.stderr(level) : settings);
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(Level.toLevel(level, Level.INFO));
-    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    flushAtExit(); return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
   static void configure(LoggerContext context, LogSettings settings) {
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.toLevel(settings.level(), Level.INFO));
     for (Stream stream : settings.streams()) {
-      ConsoleAppender<ILoggingEvent> output = new ConsoleAppender<>();
+      ConsoleAppender<String> output = new ConsoleAppender<>();
       output.setTarget(stream == Stream.STDOUT ? "System.out" : "System.err");
       Layout<ILoggingEvent> layout = layout(settings.format(), context);
       start(output, stream == Stream.JOURNAL ? new JournalLayout(layout) : layout, root);
     }
     for (Path file : settings.files()) {
-      FileAppender<ILoggingEvent> output =
+      FileAppender<String> output =
           settings
               .rotation()
               .map(rotation -> rotating(file, rotation, context))
@@ -106,17 +119,17 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     return layout;
   }
 
-  private static FileAppender<ILoggingEvent> growing(Path file) {
-    FileAppender<ILoggingEvent> output = new FileAppender<>();
+  private static FileAppender<String> growing(Path file) {
+    FileAppender<String> output = new FileAppender<>();
     output.setFile(file.toString());
     return output;
   }
 
-  private static FileAppender<ILoggingEvent> rotating(
+  private static FileAppender<String> rotating(
       Path file, Rotation rotation, LoggerContext context) {
-    RollingFileAppender<ILoggingEvent> output = new RollingFileAppender<>();
+    RollingFileAppender<String> output = new RollingFileAppender<>();
     output.setFile(file.toString());
-    SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
+    SizeBasedTriggeringPolicy<String> trigger = new SizeBasedTriggeringPolicy<>();
     trigger.setContext(context);
     trigger.setMaxFileSize(new FileSize(rotation.bytesMax()));
     trigger.setCheckIncrement(Duration.buildByMilliseconds(100));
@@ -131,15 +144,15 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   }
 
   private static void start(
-      OutputStreamAppender<ILoggingEvent> output, Layout<ILoggingEvent> layout, Logger root) {
-    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+      OutputStreamAppender<String> output, Layout<ILoggingEvent> layout, Logger root) {
+    LayoutWrappingEncoder<String> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(root.getLoggerContext());
     encoder.setCharset(StandardCharsets.UTF_8);
-    encoder.setLayout(layout);
+    encoder.setLayout(new LayoutBase<>() { @Override public String doLayout(String line) { return line; } });
     encoder.start();
     output.setContext(root.getLoggerContext());
     output.setEncoder(encoder);
     output.start();
-    root.addAppender(output);
+    QueuedAppender queue = new QueuedAppender(layout, output); queue.setContext(root.getLoggerContext()); queue.start(); root.addAppender(queue);
   }
 }

@@ -1,5 +1,6 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.http.BrowserRequestFilter;
 import io.balsa.kv.http.HealthEndpoint;
@@ -56,7 +57,7 @@ public final class HttpEndpoint {
       MemberMetrics metrics) {
     Executor threads = runtime.pool("kv-http", THREADS);
     JsonGateway gateway = new JsonGateway(dispatcher, threads, settings.messageBytesMax());
-    HttpHandler metricsPage = new MetricsEndpoint(metrics, threads);
+    HttpHandler metricsPage = new MetricsEndpoint(metrics, new DiagnosticLane(runtime, "kv-metrics"));
     HttpRoutes routes = new HttpRoutes().get("/version", new VersionEndpoint());
     if (settings.gateway()) {
       routes.api(gateway);
@@ -70,7 +71,7 @@ public final class HttpEndpoint {
       ConsolePages.addTo(routes, threads);
     }
     if (settings.debugPages()) {
-      DebugPages.addTo(routes, threads);
+      DebugPages.addTo(routes, runtime.pool("kv-debug", THREADS));
     }
     this.handler = new BrowserRequestFilter(settings.origins(), settings.hosts(), routes);
     if (settings.console() == ConsoleLocation.METRICS) {
