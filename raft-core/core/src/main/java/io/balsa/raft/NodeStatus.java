@@ -1,12 +1,12 @@
 package io.balsa.raft;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.spi.Snapshot;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +50,8 @@ public record NodeStatus(
     Membership committedMembership,
     SortedMap<NodeId, Long> matchIndex,
     SortedSet<NodeId> missingVoters,
-    List<Snapshot.Transfer> snapshotTransfers, Optional<Stall> stall) {
+    List<Snapshot.Transfer> snapshotTransfers,
+    Optional<Stall> stall) {
 
   public boolean isLeader() {
     return role == Role.LEADER;

@@ -167,7 +167,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * then linearizable only if none of the {@linkplain #readCommittedLog entries} up to this index changes it. Use this
    * method for requests that can't wait for a long command.
    */
-public CompletableFuture<Long> readIndex(Executor executor) { return driver.readIndex(executor); }
+  public CompletableFuture<Long> readIndex(Executor executor) {
+    return driver.readIndex(executor);
+  }
 
   /**
    * Transfers leadership to another voter. The future completes when this node has become a follower of the new leader.
@@ -288,12 +290,16 @@ public CompletableFuture<Long> readIndex(Executor executor) { return driver.read
    * @param fromIndex the index of the first entry to read; 1 for the start of the log
    */
   public CompletableFuture<LogBatch> readLog(long fromIndex) {
-    return driver.readLog(checkIndex(fromIndex)).thenApply(LogBatch::new); }
+    return driver.readLog(checkIndex(fromIndex)).thenApply(LogBatch::new);
+  }
 
-/** Like {@link #readLog}, but returns entries as soon as they are committed and durable on this node, applied or not. */
-public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return driver.readCommittedLog(checkIndex(fromIndex)).thenApply(LogBatch::new); }
+  /** Like {@link #readLog}, but returns entries as soon as they are committed and durable on this node, applied or not. */
+  public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+    return driver.readCommittedLog(checkIndex(fromIndex)).thenApply(LogBatch::new);
+  }
 
-private static long checkIndex(long fromIndex) { if (fromIndex < 1) {
+  private static long checkIndex(long fromIndex) {
+    if (fromIndex < 1) {
       throw new IllegalArgumentException("the first index of a log is 1, not " + fromIndex);
     }
     return fromIndex;
@@ -522,7 +528,8 @@ private static long checkIndex(long fromIndex) { if (fromIndex < 1) {
         status.committedMembership().membership(),
         status.matchIndex(),
         status.missingVoters(),
-        driver.snapshotTransfers(), driver.stall());
+        driver.snapshotTransfers(),
+        driver.stall());
   }
 
   /** Configures a node and its host. {@code transport}, {@code logStore} and {@code snapshotStore} are required. */

@@ -1,9 +1,8 @@
 package io.balsa.kv.daemon;
 
 import com.google.common.base.Throwables;
-import java.util.logging.LogManager;
-import io.balsa.kv.daemon.log.JulBridge;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.balsa.kv.daemon.log.JulBridge;
 import io.balsa.kv.daemon.log.LogFlags;
 import io.balsa.kv.daemon.log.LogSettings;
 import io.balsa.kv.daemon.log.LogSetup;
@@ -29,6 +28,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
+import java.util.logging.LogManager;
 import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,14 +41,14 @@ public final class BalsaMain {
   private static final int STOPPED = 0;
   private static final int FAILED = 1;
   private static final int INVALID_USAGE = 2;
-  
-/** The code of {@code -XX:+ExitOnOutOfMemoryError}, which covers neither direct memory nor threads. */
-private static final int OUT_OF_MEMORY = 3;
 
-private static final int REMOVED = 4;
+  /** The code of {@code -XX:+ExitOnOutOfMemoryError}, which covers neither direct memory nor threads. */
+  private static final int OUT_OF_MEMORY = 3;
 
-/** The time after which the process exits without its explanation, because stderr is blocked. */
-private static final long PRINT_MILLIS_MAX = 2_000;
+  private static final int REMOVED = 4;
+
+  /** The time after which the process exits without its explanation, because stderr is blocked. */
+  private static final long PRINT_MILLIS_MAX = 2_000;
 
   /** The process exits after this time even if closing takes longer. Acknowledged writes are already durable. */
   private static final long STOP_MILLIS_MAX = 15_000;
@@ -65,7 +65,8 @@ private static final long PRINT_MILLIS_MAX = 2_000;
 
   private BalsaMain() {}
 
-  public static void main(String[] args) { SerialHeap.ofJvm()
+  public static void main(String[] args) {
+    SerialHeap.ofJvm()
         .map(heap -> new HeapSizer(heap, System::nanoTime))
         .ifPresent(sizer -> runPeriodically(sizer, HeapSizer.PERIOD_SECONDS));
     if (Boolean.getBoolean(CompilerAdvice.PROPERTY)) {
@@ -82,7 +83,8 @@ private static final long PRINT_MILLIS_MAX = 2_000;
 
   /** Runs the program without the periodic tasks of a JVM. */
   public static void runAndExit(String[] args) {
-    Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught); disableDnsCache();
+    Thread.setDefaultUncaughtExceptionHandler(BalsaMain::onUncaught);
+    disableDnsCache();
     int code = run(List.of(args), MemberEnvironment.SYSTEM);
     if (code != STOPPED) {
       System.exit(code);
@@ -124,7 +126,8 @@ private static final long PRINT_MILLIS_MAX = 2_000;
     } catch (StartupException e) {
       return fail(exitCodeOf(e), e);
     } catch (RuntimeException e) {
-      LoggerFactory.getLogger(BalsaMain.class).error("unexpected error: can't start the member", e); return exitCodeOf(e);
+      LoggerFactory.getLogger(BalsaMain.class).error("unexpected error: can't start the member", e);
+      return exitCodeOf(e);
     }
   }
 
@@ -156,7 +159,8 @@ private static final long PRINT_MILLIS_MAX = 2_000;
         return fail(REMOVED, removed);
       }
       log.error("member {} stops after an unrecoverable error", config.name(), e.getCause());
-      exitCode.set(exitCodeOf(e)); return exitCode.get();
+      exitCode.set(exitCodeOf(e));
+      return exitCode.get();
     }
   }
 
@@ -166,37 +170,52 @@ private static final long PRINT_MILLIS_MAX = 2_000;
    */
   private static void stop(KvServer server, int exitCode) {
     runBounded("balsa-close", server::close, STOP_MILLIS_MAX);
-LogSetup.flush();
-Runtime.getRuntime().halt(exitCode); }
+    LogSetup.flush();
+    Runtime.getRuntime().halt(exitCode);
+  }
 
-/** Runs a task that may hang, and waits for it only for a limited time. */
-private static void runBounded(String name, Runnable task, long millisMax) {
-Thread thread = new Thread(task, name);
-thread.setDaemon(true);
-thread.start();
-try { thread.join(millisMax); } catch (InterruptedException e) { Thread.currentThread().interrupt(); }
-}
+  /** Runs a task that may hang, and waits for it only for a limited time. */
+  private static void runBounded(String name, Runnable task, long millisMax) {
+    Thread thread = new Thread(task, name);
+    thread.setDaemon(true);
+    thread.start();
+    try {
+      thread.join(millisMax);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
 
-private static int exitCodeOf(Throwable failure) {
-return Throwables.getCausalChain(failure).stream().anyMatch(OutOfMemoryError.class::isInstance) ? OUT_OF_MEMORY : FAILED;
-}
+  private static int exitCodeOf(Throwable failure) {
+    return Throwables.getCausalChain(failure).stream().anyMatch(OutOfMemoryError.class::isInstance)
+        ? OUT_OF_MEMORY
+        : FAILED;
+  }
 
-/** Ends the process if a thread has ended for lack of memory. An orderly stop would need memory and threads itself. */
-private static void onUncaught(Thread thread, Throwable failure) {
-try {
-LoggerFactory.getLogger(BalsaMain.class).error("the thread {} has failed", thread.getName(), failure);
-LogSetup.flush();
-} finally {
-if (exitCodeOf(failure) == OUT_OF_MEMORY) { Runtime.getRuntime().halt(OUT_OF_MEMORY); }
-}}
+  /** Ends the process if a thread has ended for lack of memory. An orderly stop would need memory and threads itself. */
+  private static void onUncaught(Thread thread, Throwable failure) {
+    try {
+      LoggerFactory.getLogger(BalsaMain.class)
+          .error("the thread {} has failed", thread.getName(), failure);
+      LogSetup.flush();
+    } finally {
+      if (exitCodeOf(failure) == OUT_OF_MEMORY) {
+        Runtime.getRuntime().halt(OUT_OF_MEMORY);
+      }
+    }
+  }
 
   private static void configureLogging(LogSettings settings) {
     LogSetup.use(settings);
-    LogManager.getLogManager().reset(); Logger.getLogger("").addHandler(new JulBridge()); GRPC_LOG.setLevel(Level.SEVERE);
+    LogManager.getLogManager().reset();
+    Logger.getLogger("").addHandler(new JulBridge());
+    GRPC_LOG.setLevel(Level.SEVERE);
   }
 
   private static int fail(int exitCode, RuntimeException e) {
-    LogSetup.flush(); runBounded("balsa-exit", () -> System.err.println("balsa: " + e.getMessage()), PRINT_MILLIS_MAX);
+    LogSetup.flush();
+    runBounded(
+        "balsa-exit", () -> System.err.println("balsa: " + e.getMessage()), PRINT_MILLIS_MAX);
     return exitCode;
   }
 

@@ -1,23 +1,22 @@
 package io.balsa.kv.admin;
 
-import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.watch.WatchFeature;
-import java.util.concurrent.CompletableFuture;
 
 /** The Admin service, and the measurements that it reports. Thread-safe. */
 public final class AdminFeature implements Feature {
   private final PeerCalls peers;
   private final MemberReport report;
   private final DiagnosticLane reports;
-private final AdminService service;
+  private final AdminService service;
 
   public AdminFeature(
       MemberContext context,
@@ -27,7 +26,8 @@ private final AdminService service;
       LeaseFeature leases,
       BackupFeature backup,
       long quotaBytes) {
-    this.peers = peers; this.reports = new DiagnosticLane(context.runtime(), "kv-status");
+    this.peers = peers;
+    this.reports = new DiagnosticLane(context.runtime(), "kv-status");
     ElectionHistory elections = new ElectionHistory(context.runtime()::currentTimeMillis);
     context.node().addListener(elections::onStatus);
     this.report =
@@ -38,7 +38,10 @@ private final AdminService service;
             new MemberReport.Counts(
                 watches.hub()::watcherCount, leases::count, backup::status, quotaBytes));
     this.service =
-        new AdminService(context, peers, new StatusCollector(context, peers, () -> reports.run(report::details)));
+        new AdminService(
+            context,
+            peers,
+            new StatusCollector(context, peers, () -> reports.run(report::details)));
   }
 
   /** Returns the current details of this member. May wait for the store. */
@@ -55,7 +58,6 @@ private final AdminService service;
   public void start() {
 
     peers.serve(PeerMethod.MOVE_LEADER, service::moveLeaderLocally);
-    peers.serve(
-        PeerMethod.DETAILS, (request, caller) -> reports.run(report::details));
+    peers.serve(PeerMethod.DETAILS, (request, caller) -> reports.run(report::details));
   }
 }

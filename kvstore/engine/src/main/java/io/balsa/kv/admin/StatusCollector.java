@@ -38,7 +38,8 @@ final class StatusCollector {
   private @Nullable CompletableFuture<ClusterStatusResponse> latest;
   private long startNanos;
 
-  StatusCollector(MemberContext context, PeerCalls peers, Supplier<CompletableFuture<MemberDetails>> self) {
+  StatusCollector(
+      MemberContext context, PeerCalls peers, Supplier<CompletableFuture<MemberDetails>> self) {
     this.context = context;
     this.peers = peers;
     this.self = self;

@@ -1,16 +1,16 @@
 package io.balsa.kv.lease;
 
+import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.LeaseDeadlines;
-import io.balsa.kv.proto.TxnRequest;
-import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.state.rows.LeaseRecord;
-import io.balsa.kv.model.CommandCodec;
 import io.balsa.raft.LogBatch;
 import io.balsa.raft.model.Entry;
-import java.util.Map;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -52,7 +52,8 @@ final class ApplyBacklog {
     for (Entry entry : batch.commands()) {
       KvCommand command = CommandCodec.decode(entry.payload());
       add(entry.index(), command);
-      if (command.hasLeaseCheckpoint() && command.getLeaseCheckpoint().getTerm() == entry.id().term()) {
+      if (command.hasLeaseCheckpoint()
+          && command.getLeaseCheckpoint().getTerm() == entry.id().term()) {
         checkpoints.accept(command.getLeaseCheckpoint());
       }
     }
@@ -62,7 +63,8 @@ final class ApplyBacklog {
   private void add(long index, KvCommand command) {
     switch (command.getBodyCase()) {
       case PUT, TXN -> {
-        // A renewal needs write access to all keys of the lease. A user has it for the keys that the same user attaches.
+        // A renewal needs write access to all keys of the lease. A user has it for the keys that
+        // the same user attaches.
         if (command.hasCaller()) {
           Change attachment = new Change(index, command.getCaller().getUser());
           add(command.getPut().getLease(), attachment);
@@ -71,13 +73,30 @@ final class ApplyBacklog {
       }
       case LEASE_GRANT -> grants = index;
       case LEASE_REVOKE -> add(command.getLeaseRevoke().getID(), new Change(index, null));
-      case LEASE_EXPIRE -> command.getLeaseExpire().getLeasesList().forEach(lease -> add(lease.getId(), new Change(index, null)));
+      case LEASE_EXPIRE ->
+          command
+              .getLeaseExpire()
+              .getLeasesList()
+              .forEach(lease -> add(lease.getId(), new Change(index, null)));
       case LEASE_CHECKPOINT -> {
-        if (command.getLeaseCheckpoint().getLeasesList().stream().anyMatch(lease -> lease.getDeadlineMillis() != 0)) {
+        if (command.getLeaseCheckpoint().getLeasesList().stream()
+            .anyMatch(lease -> lease.getDeadlineMillis() != 0)) {
           setsDeadlines = index;
         }
       }
-      case DELETE_RANGE, COMPACTION, AUTO_COMPACTION, ALARM, AUTO_ALARM, SPACE_REPORT, DOWNGRADE, MEMBER_REMOVED, TIMELINE_START, TOKEN_ISSUE, USER_ADD, ROLE_ADD, USER_GRANT_ROLE -> {
+      case DELETE_RANGE,
+          COMPACTION,
+          AUTO_COMPACTION,
+          ALARM,
+          AUTO_ALARM,
+          SPACE_REPORT,
+          DOWNGRADE,
+          MEMBER_REMOVED,
+          TIMELINE_START,
+          TOKEN_ISSUE,
+          USER_ADD,
+          ROLE_ADD,
+          USER_GRANT_ROLE -> {
         // These commands neither end a lease nor take a permission away.
       }
       default -> affectsAll = index;

@@ -34,10 +34,9 @@ final class CheckpointSchedule {
   /** The changes that were proposed and aren't known to have taken effect, by lease id. */
   private final Map<Long, SeenLease> batch = new LinkedHashMap<>();
 
-  
   private int checkpointedLeases;
   private boolean isStarted;
-private long startedAt;
+  private long startedAt;
   private long clockDueAt;
 
   /** The lease clock minus the leader's own clock. */
@@ -50,7 +49,8 @@ private long startedAt;
   /** Continues the lease clock from its replicated value. */
   void start(long leaseClock, long now) {
     clockOffset = leaseClock - now;
-    isStarted = true; startedAt = now;
+    isStarted = true;
+    startedAt = now;
     clockDueAt = now;
   }
 
@@ -103,7 +103,7 @@ private long startedAt;
    * @param mayExpire if false, only renewals cause a command
    */
   LeaseDeadlines.@Nullable Builder next(long now, boolean mayExpire) {
-    
+
     if (batch.isEmpty()) {
       renewed()
           .limit(config.checkpointBatchMax())
@@ -116,7 +116,7 @@ private long startedAt;
     if (batch.isEmpty() && !isClockDue) {
       return null;
     }
-    
+
     long pause = Math.max(config.tick().toMillis() / 2, (now - startedAt) / AGE_PER_PAUSE);
     clockDueAt = now + Math.min(pause, config.checkpointInterval().toMillis());
     // Without the subtraction, truncation could add up to 1 ms to the lease clock in each term.
@@ -143,7 +143,7 @@ private long startedAt;
 
   /** Ends the proposal in flight, and returns the renewals whose checkpoints it has cleared. */
   List<CompletableFuture<Void>> onOutcome(boolean hasTakenEffect) {
-    
+
     List<CompletableFuture<Void>> renewals = new ArrayList<>();
     if (hasTakenEffect) {
       for (TrackedLease lease : renewed().takeWhile(this::isClearedByBatch).toList()) {

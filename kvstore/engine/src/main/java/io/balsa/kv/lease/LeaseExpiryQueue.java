@@ -34,8 +34,8 @@ final class LeaseExpiryQueue {
 
   boolean isPromoting;
 
-/** The proposed checkpoint whose outcome is unknown, if any. */
-@Nullable LeaseDeadlines checkpointInFlight;
+  /** The proposed checkpoint whose outcome is unknown, if any. */
+  @Nullable LeaseDeadlines checkpointInFlight;
 
   /** Whether a proposal to revoke expired leases is in flight. */
   boolean isExpiring;
@@ -73,23 +73,28 @@ final class LeaseExpiryQueue {
     TrackedLease reported = leases.get(record.id());
     return reported == null
         ? !revokedDuringPromotion.contains(record.id())
-        : reported.grantIndex == record.grantIndex() && !reported.isAdopted; }
+        : reported.grantIndex == record.grantIndex() && !reported.isAdopted;
+  }
 
-/**
+  /**
    * Adds a lease for a renewal that can't wait for {@link #promote}. Has no effect afterwards.
    *
    * @param mayGetDeadline whether an entry that the record doesn't include may checkpoint the lease
    */
-void adopt(LeaseRecord record, boolean mayGetDeadline, long now) {
-if (!isPromoted && isCurrent(record)) {
-var unused = remove(record.id());
-TrackedLease lease = new TrackedLease(record);
-lease.isAdopted = true;
-lease.isCheckpointed |= mayGetDeadline;
-track(lease, lease.endOfTtl(now), now);
-}}
+  void adopt(LeaseRecord record, boolean mayGetDeadline, long now) {
+    if (!isPromoted && isCurrent(record)) {
+      var unused = remove(record.id());
+      TrackedLease lease = new TrackedLease(record);
+      lease.isAdopted = true;
+      lease.isCheckpointed |= mayGetDeadline;
+      track(lease, lease.endOfTtl(now), now);
+    }
+  }
 
-boolean hasAdopted(long id) { TrackedLease lease = leases.get(id); return lease != null && lease.isAdopted; }
+  boolean hasAdopted(long id) {
+    TrackedLease lease = leases.get(id);
+    return lease != null && lease.isAdopted;
+  }
 
   private void inherit(LeaseRecord record, long now) {
     TrackedLease lease = new TrackedLease(record);

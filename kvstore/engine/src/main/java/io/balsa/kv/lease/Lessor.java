@@ -1,6 +1,5 @@
 package io.balsa.kv.lease;
 
-import java.util.OptionalLong;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvFailpoint;
@@ -21,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -77,7 +77,7 @@ public final class Lessor implements ApplyListener {
   private static final Logger LOG = LoggerFactory.getLogger(Lessor.class);
 
   /** The number of ticks for which the clock runs on after the last tick at which all renewals could succeed. */
-private static final int GRACE_TICKS = 3;
+  private static final int GRACE_TICKS = 3;
 
   /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
   private static final int LOCK_BATCH = 1000;
@@ -88,7 +88,7 @@ private static final int GRACE_TICKS = 3;
   private final RunningClock clock;
   private final Executor background;
   private final LeadershipConfirmation leadership;
-private final WaitingRenewals waiting;
+  private final WaitingRenewals waiting;
   private final Object lock = new Object();
 
   /** The current term's deadlines; null if this member doesn't lead. {@link #lock} guards the field and its content. */
@@ -108,7 +108,8 @@ private final WaitingRenewals waiting;
     this.config = config;
     this.background = background;
     this.clock = new RunningClock(nanoClock, config.tick().multipliedBy(GRACE_TICKS));
-    this.leadership = new LeadershipConfirmation(replica); this.waiting = new WaitingRenewals(replica, leases, background, new BacklogListener());
+    this.leadership = new LeadershipConfirmation(replica);
+    this.waiting = new WaitingRenewals(replica, leases, background, new BacklogListener());
   }
 
   private long now() {
@@ -223,23 +224,41 @@ private final WaitingRenewals waiting;
    * @param permission starts a check whose failure prevents the renewal. It is called, possibly several times, when this
    *     member has applied all entries that were committed before this call and could take the permission away
    */
-public CompletableFuture<Long> renew(long id, String user, Supplier<CompletableFuture<Void>> permission) {
-CompletableFuture<OptionalLong> admitted = leadership.confirm().thenCompose(term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
-waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
-return admitted.thenCompose(term -> term.isPresent() ? renewAsLeader(id, term.getAsLong()) : CompletableFuture.completedFuture(0L));
-}
+  public CompletableFuture<Long> renew(
+      long id, String user, Supplier<CompletableFuture<Void>> permission) {
+    CompletableFuture<OptionalLong> admitted =
+        leadership
+            .confirm()
+            .thenCompose(term -> permission.get().thenApply(permitted -> OptionalLong.of(term)));
+    waiting.add(new WaitingRenewals.Renewal(id, user, permission, admitted));
+    return admitted.thenCompose(
+        term ->
+            term.isPresent()
+                ? renewAsLeader(id, term.getAsLong())
+                : CompletableFuture.completedFuture(0L));
+  }
 
-private final class BacklogListener implements WaitingRenewals.Listener {
-@Override public void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline) {
-synchronized (lock) { if (expiryQueue != null && expiryQueue.term == term) { expiryQueue.adopt(lease, mayGetDeadline, now()); } }
-}
+  private final class BacklogListener implements WaitingRenewals.Listener {
+    @Override
+    public void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline) {
+      synchronized (lock) {
+        if (expiryQueue != null && expiryQueue.term == term) {
+          expiryQueue.adopt(lease, mayGetDeadline, now());
+        }
+      }
+    }
 
-@Override public void onCommitted(LeaseDeadlines checkpoint) {
-LeaseExpiryQueue queue;
-synchronized (lock) { queue = expiryQueue; }
-if (queue != null) { onCheckpointOutcome(queue, checkpoint, true); }
-}
-}
+    @Override
+    public void onCommitted(LeaseDeadlines checkpoint) {
+      LeaseExpiryQueue queue;
+      synchronized (lock) {
+        queue = expiryQueue;
+      }
+      if (queue != null) {
+        onCheckpointOutcome(queue, checkpoint, true);
+      }
+    }
+  }
 
   private CompletableFuture<Long> renewAsLeader(long id, long term) {
     LeaseExpiryQueue queue;
@@ -260,7 +279,8 @@ if (queue != null) { onCheckpointOutcome(queue, checkpoint, true); }
       }
       clearedOrEnded = lease.addWaitingRenewal();
     }
-    background.execute(() -> proposeCheckpoint(queue)); return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));
+    background.execute(() -> proposeCheckpoint(queue));
+    return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));
   }
 
   /** @throws io.balsa.kv.api.KvException LEADER_CHANGED if the term has ended or the lease isn't loaded yet */
@@ -325,41 +345,70 @@ if (queue != null) { onCheckpointOutcome(queue, checkpoint, true); }
   /** Proposes due revocations and checkpoints. Must be called on one thread, every {@link LeaseConfig#tick}. */
   public void tick() {
     LeaseExpiryQueue queue;
-    boolean isPromoted; boolean awaitsCheckpoint;
+    boolean isPromoted;
+    boolean awaitsCheckpoint;
     synchronized (lock) {
       queue = expiryQueue;
-      isPromoted = queue != null && queue.isPromoted(); awaitsCheckpoint = queue != null && queue.checkpoints.renewed().findAny().isPresent(); } if (waiting.tick(awaitsCheckpoint)) { clock.keepRunning(); }
+      isPromoted = queue != null && queue.isPromoted();
+      awaitsCheckpoint = queue != null && queue.checkpoints.renewed().findAny().isPresent();
+    }
+    if (waiting.tick(awaitsCheckpoint)) {
+      clock.keepRunning();
+    }
     if (queue == null) {
       return;
     }
-    proposeCheckpoint(queue); if (!isPromoted) { promote(queue); } else if (leases.mayExpire()) { proposeExpiredBatch(queue); } }
+    proposeCheckpoint(queue);
+    if (!isPromoted) {
+      promote(queue);
+    } else if (leases.mayExpire()) {
+      proposeExpiredBatch(queue);
+    }
+  }
 
   /** Called only on the lane, so that checkpoints reach the log in their order. */
-private void proposeCheckpoint(LeaseExpiryQueue queue) {
-boolean mayExpire = leases.mayExpire();
-LeaseDeadlines checkpoint;
-synchronized (lock) {
-LeaseDeadlines.Builder next = expiryQueue == queue && queue.checkpointInFlight == null ? queue.checkpoints.next(now(), mayExpire && queue.isPromoted()) : null;
-if (next == null) { return; }
-checkpoint = next.setTerm(queue.term).build();
-queue.checkpointInFlight = checkpoint;
-}
-Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
-var unused = replica.propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
-.whenCompleteAsync((outcome, failure) -> onCheckpointOutcome(queue, checkpoint, hasTakenEffect(outcome, queue.term)), background);
-}
+  private void proposeCheckpoint(LeaseExpiryQueue queue) {
+    boolean mayExpire = leases.mayExpire();
+    LeaseDeadlines checkpoint;
+    synchronized (lock) {
+      LeaseDeadlines.Builder next =
+          expiryQueue == queue && queue.checkpointInFlight == null
+              ? queue.checkpoints.next(now(), mayExpire && queue.isPromoted())
+              : null;
+      if (next == null) {
+        return;
+      }
+      checkpoint = next.setTerm(queue.term).build();
+      queue.checkpointInFlight = checkpoint;
+    }
+    Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
+    var unused =
+        replica
+            .propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
+            .whenCompleteAsync(
+                (outcome, failure) ->
+                    onCheckpointOutcome(queue, checkpoint, hasTakenEffect(outcome, queue.term)),
+                background);
+  }
 
-/** Ignores a second report: a checkpoint can be found in the log before its proposal completes. */
-private void onCheckpointOutcome(LeaseExpiryQueue queue, LeaseDeadlines checkpoint, boolean hasEffect) {
-List<CompletableFuture<Void>> renewals;
-synchronized (lock) {
-if (!checkpoint.equals(queue.checkpointInFlight)) { return; }
-queue.checkpointInFlight = null;
-renewals = queue.checkpoints.onOutcome(hasEffect);
-}
-renewals.forEach(renewal -> renewal.complete(null));
-if (hasEffect) { proposeCheckpoint(queue); } else { LOG.debug("failed to log a lease checkpoint; the next tick retries"); }
-}
+  /** Ignores a second report: a checkpoint can be found in the log before its proposal completes. */
+  private void onCheckpointOutcome(
+      LeaseExpiryQueue queue, LeaseDeadlines checkpoint, boolean hasEffect) {
+    List<CompletableFuture<Void>> renewals;
+    synchronized (lock) {
+      if (!checkpoint.equals(queue.checkpointInFlight)) {
+        return;
+      }
+      queue.checkpointInFlight = null;
+      renewals = queue.checkpoints.onOutcome(hasEffect);
+    }
+    renewals.forEach(renewal -> renewal.complete(null));
+    if (hasEffect) {
+      proposeCheckpoint(queue);
+    } else {
+      LOG.debug("failed to log a lease checkpoint; the next tick retries");
+    }
+  }
 
   /** Only one batch of revocations is in flight, which limits the load when many leases expire at once. */
   private void proposeExpiredBatch(LeaseExpiryQueue queue) {

@@ -24,9 +24,9 @@ final class TrackedLease {
   boolean isInherited;
 
   /** Whether a renewal has added the lease before the leader has loaded all leases. */
-boolean isAdopted;
+  boolean isAdopted;
 
-/** Whether the deadline has passed. An expired lease can't be renewed. */
+  /** Whether the deadline has passed. An expired lease can't be renewed. */
   boolean isExpired;
 
   /** Whether the log may contain a deadline for this lease, which the next renewal must clear. */

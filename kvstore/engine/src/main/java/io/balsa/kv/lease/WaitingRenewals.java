@@ -1,19 +1,19 @@
 package io.balsa.kv.lease;
 
-import io.balsa.kv.proto.command.LeaseDeadlines;
-import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.command.LeaseDeadlines;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.LeaseView;
+import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.NodeStatus;
-import java.util.Set;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Optional;
-import java.util.function.Supplier;
-import java.util.concurrent.Executor;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +39,8 @@ final class WaitingRenewals {
   /** In the order of their arrival. Guarded by its own monitor. */
   private final Set<Renewal> waiting = new LinkedHashSet<>();
 
-  // The work that was unfinished at an earlier tick: the last entry of the log, and the oldest renewal.
+  // The work that was unfinished at an earlier tick: the last entry of the log, and the oldest
+  // renewal.
   private long timedIndex;
   private @Nullable Renewal timedRenewal;
 
@@ -51,7 +52,11 @@ final class WaitingRenewals {
    * @param admitted completes with the confirmed term once the renewal is permitted; empty if the lease is already known
    *     not to exist
    */
-  record Renewal(long id, String user, Supplier<CompletableFuture<Void>> permission, CompletableFuture<OptionalLong> admitted) {}
+  record Renewal(
+      long id,
+      String user,
+      Supplier<CompletableFuture<Void>> permission,
+      CompletableFuture<OptionalLong> admitted) {}
 
   /** Receives the findings of a round, on the lane. */
   interface Listener {
@@ -76,11 +81,15 @@ final class WaitingRenewals {
     synchronized (waiting) {
       waiting.add(renewal);
     }
-    var unused = renewal.admitted().whenComplete((term, failure) -> {
-      synchronized (waiting) {
-        waiting.remove(renewal);
-      }
-    });
+    var unused =
+        renewal
+            .admitted()
+            .whenComplete(
+                (term, failure) -> {
+                  synchronized (waiting) {
+                    waiting.remove(renewal);
+                  }
+                });
     if (isBehind) {
       lane.execute(this::startRound);
     }
@@ -94,9 +103,14 @@ final class WaitingRenewals {
   boolean tick(boolean awaitsCheckpoint) {
     NodeStatus status = replica.status();
     if (!status.isLeader()) {
-// Their barrier may wait for a stalled state machine, while the next leader could answer them.
-snapshot().forEach(renewal -> renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
-} Renewal oldest;
+      // Their barrier may wait for a stalled state machine, while the next leader could answer
+      // them.
+      snapshot()
+          .forEach(
+              renewal ->
+                  renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
+    }
+    Renewal oldest;
     synchronized (waiting) {
       oldest = waiting.isEmpty() ? null : waiting.iterator().next();
     }
@@ -112,9 +126,13 @@ snapshot().forEach(renewal -> renewal.admitted().completeExceptionally(KvError.L
     return !isBehind && !isWaiting;
   }
 
-  private List<Renewal> snapshot() { synchronized (waiting) { return List.copyOf(waiting); } }
+  private List<Renewal> snapshot() {
+    synchronized (waiting) {
+      return List.copyOf(waiting);
+    }
+  }
 
-private void startRound() {
+  private void startRound() {
     isRoundDue = isInRound;
     NodeStatus before = replica.status();
     if (isInRound || !before.isLeader()) {
@@ -145,10 +163,14 @@ private void startRound() {
     if (backlog.nextIndex() > readIndex) {
       return CompletableFuture.completedFuture(null);
     }
-    return replica.readCommittedLog(backlog.nextIndex()).thenComposeAsync(batch -> {
-      backlog.add(batch, lessor::onCommitted);
-      return readBacklog(readIndex);
-    }, lane);
+    return replica
+        .readCommittedLog(backlog.nextIndex())
+        .thenComposeAsync(
+            batch -> {
+              backlog.add(batch, lessor::onCommitted);
+              return readBacklog(readIndex);
+            },
+            lane);
   }
 
   /** A renewal without permission keeps waiting, because a command of the backlog may give the permission. */
@@ -161,7 +183,11 @@ private void startRound() {
         renewals.stream()
             .filter(renewal -> !renewal.admitted().isDone())
             .filter(renewal -> !backlog.mayPreventRenewal(renewal.id(), renewal.user()))
-            .map(renewal -> CompletableFuture.completedFuture(renewal.permission()).thenCompose(Supplier::get).thenRunAsync(() -> admit(renewal, term), lane))
+            .map(
+                renewal ->
+                    CompletableFuture.completedFuture(renewal.permission())
+                        .thenCompose(Supplier::get)
+                        .thenRunAsync(() -> admit(renewal, term), lane))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -1,6 +1,5 @@
 package io.balsa.kv.maintenance;
 
-import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.call.Handlers;
@@ -23,10 +22,10 @@ import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
-import io.balsa.kv.proto.StatusRequest;
 import io.balsa.kv.proto.StatusResponse;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CommandResults;
@@ -46,7 +45,7 @@ public final class MaintenanceService implements AutoCloseable {
   private final QuotaEnforcer quota;
   private final DowngradeValidator downgrades;
   private final SnapshotStreams snapshots;
-private final DiagnosticLane reports;
+  private final DiagnosticLane reports;
 
   /** A single thread, because a hash reads all data. Several at a time would delay the reads of other clients. */
   private final Scheduler hashes;
@@ -58,7 +57,8 @@ private final DiagnosticLane reports;
     this.quota = quota;
     this.hashes = Scheduler.ofThreads(member.runtime(), "kv-hash", 1);
     this.snapshots = new SnapshotStreams(member.runtime(), state, member.members());
-    this.reports = new DiagnosticLane(member.runtime(), "kv-status"); this.downgrades = new DowngradeValidator(router, state);
+    this.reports = new DiagnosticLane(member.runtime(), "kv-status");
+    this.downgrades = new DowngradeValidator(router, state);
   }
 
   void serve(Handlers handlers) {

@@ -1,7 +1,7 @@
 package io.balsa.kv.request;
 
-import io.balsa.raft.LogBatch;
 import io.balsa.kv.state.KvResult;
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -24,11 +24,13 @@ public interface Replica {
   }
 
   /** See {@link RaftNode#readIndex}. */
-default CompletableFuture<Long> readIndex(Executor executor) { return readBarrier(executor); }
+  default CompletableFuture<Long> readIndex(Executor executor) {
+    return readBarrier(executor);
+  }
 
-CompletableFuture<LogBatch> readCommittedLog(long fromIndex);
+  CompletableFuture<LogBatch> readCommittedLog(long fromIndex);
 
-CompletableFuture<Void> transferLeadership(NodeId target);
+  CompletableFuture<Void> transferLeadership(NodeId target);
 
   /** Returns the latest known term; 0 before the first election. Must be cheap: every response header contains it. */
   default long term() {
@@ -59,9 +61,15 @@ CompletableFuture<Void> transferLeadership(NodeId target);
         return node.readBarrier(executor);
       }
 
-@Override public CompletableFuture<Long> readIndex(Executor executor) { return node.readIndex(executor); }
+      @Override
+      public CompletableFuture<Long> readIndex(Executor executor) {
+        return node.readIndex(executor);
+      }
 
-@Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return node.readCommittedLog(fromIndex); }
+      @Override
+      public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+        return node.readCommittedLog(fromIndex);
+      }
 
       @Override
       public CompletableFuture<Void> transferLeadership(NodeId target) {

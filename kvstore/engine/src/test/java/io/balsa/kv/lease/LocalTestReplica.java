@@ -1,17 +1,16 @@
 package io.balsa.kv.lease;
 
-import io.balsa.raft.model.Entry;
-import java.util.concurrent.Executor;
-import io.balsa.raft.LogBatch;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
@@ -26,6 +25,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -50,22 +50,30 @@ public final class LocalTestReplica implements Replica {
     }
 
     /** While closed, commands are committed, but not applied. */
-private final Gate applying = new Gate();
+    private final Gate applying = new Gate();
 
-private final List<Entry> unapplied = new ArrayList<>();
+    private final List<Entry> unapplied = new ArrayList<>();
 
-void holdApply(boolean hold) { applying.close(hold); }
+    void holdApply(boolean hold) {
+      applying.close(hold);
+    }
 
-synchronized CompletableFuture<Outcome<KvResult>> append(Bytes command) {
-commands.add(CommandCodec.decode(command));
-EntryId id = new EntryId(term, index.incrementAndGet());
-unapplied.add(Entry.command(id, command));
-CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
-applying.run(() -> { unapplied.remove(0); outcome.complete(new Outcome.Committed<>(id, state.apply(id, command))); });
-return outcome;
-}
+    synchronized CompletableFuture<Outcome<KvResult>> append(Bytes command) {
+      commands.add(CommandCodec.decode(command));
+      EntryId id = new EntryId(term, index.incrementAndGet());
+      unapplied.add(Entry.command(id, command));
+      CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
+      applying.run(
+          () -> {
+            unapplied.remove(0);
+            outcome.complete(new Outcome.Committed<>(id, state.apply(id, command)));
+          });
+      return outcome;
+    }
 
-synchronized LogBatch unappliedFrom(long fromIndex) { return new LogBatch(unapplied.stream().filter(entry -> entry.index() >= fromIndex).toList()); }
+    synchronized LogBatch unappliedFrom(long fromIndex) {
+      return new LogBatch(unapplied.stream().filter(entry -> entry.index() >= fromIndex).toList());
+    }
   }
 
   public static final MemberId SELF = new MemberId(1);
@@ -155,22 +163,33 @@ synchronized LogBatch unappliedFrom(long fromIndex) { return new LogBatch(unappl
       return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
-    proposals.run(() -> { var unused = log.append(command).thenAccept(outcome::complete); });
+    proposals.run(
+        () -> {
+          var unused = log.append(command).thenAccept(outcome::complete);
+        });
     return outcome;
   }
 
   @Override
   public CompletableFuture<Long> readBarrier() {
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    barriers.run(() -> log.applying.run(() -> passed.complete(log.index.get()))); return passed; }
-
-@Override public CompletableFuture<Long> readIndex(Executor executor) { CompletableFuture<Long> passed = new CompletableFuture<>(); barriers.run(() -> passed.complete(log.index.get()));
+    barriers.run(() -> log.applying.run(() -> passed.complete(log.index.get())));
     return passed;
   }
 
-  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return CompletableFuture.completedFuture(log.unappliedFrom(fromIndex)); }
+  @Override
+  public CompletableFuture<Long> readIndex(Executor executor) {
+    CompletableFuture<Long> passed = new CompletableFuture<>();
+    barriers.run(() -> passed.complete(log.index.get()));
+    return passed;
+  }
 
-@Override
+  @Override
+  public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+    return CompletableFuture.completedFuture(log.unappliedFrom(fromIndex));
+  }
+
+  @Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     throw new UnsupportedOperationException("not supported by this test replica");
   }
@@ -201,12 +220,15 @@ synchronized LogBatch unappliedFrom(long fromIndex) { return new LogBatch(unappl
         log.term,
         last,
         last,
-        log.state.lastApplied().index(), 0, 0,
+        log.state.lastApplied().index(),
+        0,
+        0,
         Membership.NONE,
         EntryId.ZERO,
         Membership.NONE,
         new TreeMap<>(),
         new TreeSet<>(),
-        List.of(), Optional.empty());
+        List.of(),
+        Optional.empty());
   }
 }

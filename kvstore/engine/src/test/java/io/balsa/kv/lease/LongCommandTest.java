@@ -1,8 +1,9 @@
 package io.balsa.kv.lease;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.lease.Lessor.TimeToLive;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.proto.AuthUserDeleteRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
@@ -12,37 +13,18 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.Caller;
-import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.proto.command.KvCommand;
-import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.LeaseRecord;
-import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
-import io.balsa.kv.state.store.StoreWrites;
-import io.balsa.raft.model.SnapshotMeta;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Renewals while committed commands wait for the state machine. */
 class LongCommandTest {
@@ -56,10 +38,17 @@ class LongCommandTest {
   private final Lessor lessor = new Lessor(replica, state.leases(), CONFIG, () -> nanos, lane::add);
 
   @BeforeEach
-  void grantLeases() { state.addListener(lessor); lead(); grant(7); grant(8); }
+  void grantLeases() {
+    state.addListener(lessor);
+    lead();
+    grant(7);
+    grant(8);
+  }
 
   @AfterEach
-  void closeState() { state.close(); }
+  void closeState() {
+    state.close();
+  }
 
   @Test
   void renewalIsAnsweredUnlessACommittedCommandMayChangeTheAnswer() {
@@ -78,18 +67,29 @@ class LongCommandTest {
   @Test
   void renewalWaitsForCommandsThatMayTakeItsPermission() {
     beginLongCommand();
-    RequestOp.Builder attach = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setLease(7));
-    commit(KvCommand.newBuilder().setCaller(Caller.newBuilder().setUser("owner")).setTxn(TxnRequest.newBuilder().addFailure(attach)));
+    RequestOp.Builder attach =
+        RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setLease(7));
+    commit(
+        KvCommand.newBuilder()
+            .setCaller(Caller.newBuilder().setUser("owner"))
+            .setTxn(TxnRequest.newBuilder().addFailure(attach)));
     assertThat(renew(7, "other")).isNotDone();
     assertThat(renew(7, "owner")).isCompletedWithValue(10L);
-    commit(KvCommand.newBuilder().setUserDelete(AuthUserDeleteRequest.newBuilder().setName("owner")));
+    commit(
+        KvCommand.newBuilder().setUserDelete(AuthUserDeleteRequest.newBuilder().setName("owner")));
     assertThat(renew(8, "owner")).isNotDone();
   }
 
   @Test
   void renewalWithoutPermissionDoesNotOvertake() {
     beginLongCommand();
-    CompletableFuture<Long> denied = lessor.renew(7, "", () -> { throw KvError.PERMISSION_DENIED.exception(); });
+    CompletableFuture<Long> denied =
+        lessor.renew(
+            7,
+            "",
+            () -> {
+              throw KvError.PERMISSION_DENIED.exception();
+            });
     assertThat(renew(8, "")).isCompletedWithValue(10L);
     log.holdApply(false);
     assertThat(denied).isCompletedExceptionally();
@@ -128,25 +128,40 @@ class LongCommandTest {
     advance(1);
     assertThat(renewal).isCompletedWithValue(10L);
     log.holdApply(false);
-    assertThat(state.leases().all()).extracting(LeaseRecord::isCheckpointed).containsExactly(false, true);
+    assertThat(state.leases().all())
+        .extracting(LeaseRecord::isCheckpointed)
+        .containsExactly(false, true);
   }
 
   private void beginLongCommand() {
     log.holdApply(true);
-    commit(KvCommand.newBuilder().setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"))));
+    commit(
+        KvCommand.newBuilder()
+            .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"))));
   }
 
   private CompletableFuture<Long> renew(long id, String user) {
-    CompletableFuture<Long> renewal = lessor.renew(id, user, () -> CompletableFuture.completedFuture(null));
+    CompletableFuture<Long> renewal =
+        lessor.renew(id, user, () -> CompletableFuture.completedFuture(null));
     advance(1);
     return renewal;
   }
 
-  private void lead() { log.term++; replica.setLeader(true); lessor.onStatus(replica.status()); runLane(); }
+  private void lead() {
+    log.term++;
+    replica.setLeader(true);
+    lessor.onStatus(replica.status());
+    runLane();
+  }
 
-  private void grant(long id) { commit(KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(10))); }
+  private void grant(long id) {
+    commit(
+        KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(10)));
+  }
 
-  private void commit(KvCommand.Builder command) { var unused = log.append(CommandCodec.encode(command)); }
+  private void commit(KvCommand.Builder command) {
+    var unused = log.append(CommandCodec.encode(command));
+  }
 
   private void advance(int seconds) {
     for (long ticks = Duration.ofSeconds(seconds).dividedBy(CONFIG.tick()); ticks > 0; ticks--) {
@@ -156,5 +171,9 @@ class LongCommandTest {
     }
   }
 
-  private void runLane() { while (!lane.isEmpty()) { lane.remove().run(); } }
+  private void runLane() {
+    while (!lane.isEmpty()) {
+      lane.remove().run();
+    }
+  }
 }

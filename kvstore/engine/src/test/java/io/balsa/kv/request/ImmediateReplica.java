@@ -1,8 +1,8 @@
 package io.balsa.kv.request;
 
-import io.balsa.raft.LogBatch;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
@@ -30,9 +30,12 @@ public final class ImmediateReplica implements Replica {
     return CompletableFuture.completedFuture(state.lastApplied().index());
   }
 
-  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { throw new UnsupportedOperationException("not used in tests"); }
+  @Override
+  public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+    throw new UnsupportedOperationException("not used in tests");
+  }
 
-@Override
+  @Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     throw new UnsupportedOperationException("not used in tests");
   }

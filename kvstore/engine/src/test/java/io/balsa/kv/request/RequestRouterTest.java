@@ -1,6 +1,5 @@
 package io.balsa.kv.request;
 
-import io.balsa.raft.LogBatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import io.balsa.kv.proto.PutResponse;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
@@ -220,9 +220,12 @@ final class RequestRouterTest {
           : CompletableFuture.failedFuture(new ReadFailedException(RejectReason.NO_LEADER));
     }
 
-    @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { throw new UnsupportedOperationException("not used in tests"); }
+    @Override
+    public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+      throw new UnsupportedOperationException("not used in tests");
+    }
 
-@Override
+    @Override
     public CompletableFuture<Void> transferLeadership(NodeId target) {
       throw new UnsupportedOperationException("not used in this test");
     }

@@ -1,7 +1,7 @@
 package io.balsa.kv.http;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.kv.proto.AlarmType;
+import io.balsa.raft.model.Stall;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,9 +15,9 @@ public interface HealthSource {
   Collection<AlarmType> alarms();
 
   /** Returns the work that makes no progress; empty if there is none. */
-Optional<Stall> stall();
+  Optional<Stall> stall();
 
-boolean hasLeader();
+  boolean hasLeader();
 
   boolean isLearner();
 

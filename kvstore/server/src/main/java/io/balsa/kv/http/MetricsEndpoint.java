@@ -1,7 +1,7 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.metrics.MemberMetrics;
+import io.balsa.kv.request.DiagnosticLane;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufOutputStream;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -14,7 +14,6 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +36,14 @@ public final class MetricsEndpoint implements HttpHandler {
 
   @Override
   public void handle(HttpExchange exchange) {
-    var unused = lane.run(() -> scrape(exchange)).exceptionally(failure -> HttpReply.text(HttpResponseStatus.SERVICE_UNAVAILABLE, HealthEndpoint.reason(failure) + "\n")).thenAccept(exchange::respond);
+    var unused =
+        lane.run(() -> scrape(exchange))
+            .exceptionally(
+                failure ->
+                    HttpReply.text(
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        HealthEndpoint.reason(failure) + "\n"))
+            .thenAccept(exchange::respond);
   }
 
   private HttpReply scrape(HttpExchange exchange) {

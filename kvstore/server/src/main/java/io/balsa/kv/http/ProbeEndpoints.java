@@ -1,15 +1,15 @@
 package io.balsa.kv.http;
 
-import io.balsa.raft.model.Stall;
-import java.time.Duration;
-import java.util.function.Predicate;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AlarmType;
+import io.balsa.raft.model.Stall;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -18,9 +18,9 @@ import java.util.function.Supplier;
  */
 public final class ProbeEndpoints {
   /** After this time, a stall is a hang, and a restart may help. */
-private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
+  private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
-private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {}
+  private record Check(String name, Supplier<CompletableFuture<Optional<String>>> problem) {}
 
   private record Result(String check, Optional<String> problem) {
     String line() {
@@ -44,14 +44,30 @@ private record Check(String name, Supplier<CompletableFuture<Optional<String>>> 
     Check caughtUp =
         new Check("caught_up", () -> CompletableFuture.completedFuture(member.refusal()));
     add(routes, "/livez", List.of(serializable, progress(member, ProbeEndpoints::isHung)));
-    add(routes, "/readyz", List.of(corruption, serializable, linearizable, nonLearner, caughtUp, progress(member, stall -> true))); }
+    add(
+        routes,
+        "/readyz",
+        List.of(
+            corruption,
+            serializable,
+            linearizable,
+            nonLearner,
+            caughtUp,
+            progress(member, stall -> true)));
+  }
 
-private static Check progress(HealthSource member, Predicate<Stall> fails) {
-return new Check("progress", () -> CompletableFuture.completedFuture(member.stall().filter(fails).map(Stall::toString)));
-}
+  private static Check progress(HealthSource member, Predicate<Stall> fails) {
+    return new Check(
+        "progress",
+        () -> CompletableFuture.completedFuture(member.stall().filter(fails).map(Stall::toString)));
+  }
 
-/** A restart frees no disk space, and would begin a slow snapshot again. */
-private static boolean isHung(Stall stall) { return !stall.isDiskFull() && stall.kind() != Stall.Kind.SNAPSHOT && stall.duration().compareTo(HUNG_AFTER) >= 0; }
+  /** A restart frees no disk space, and would begin a slow snapshot again. */
+  private static boolean isHung(Stall stall) {
+    return !stall.isDiskFull()
+        && stall.kind() != Stall.Kind.SNAPSHOT
+        && stall.duration().compareTo(HUNG_AFTER) >= 0;
+  }
 
   private static void add(HttpRoutes routes, String path, List<Check> checks) {
     routes.get(path, exchange -> respond(exchange, checks));

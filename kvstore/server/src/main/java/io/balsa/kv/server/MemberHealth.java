@@ -1,12 +1,12 @@
 package io.balsa.kv.server;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.raft.model.Stall;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,9 +31,12 @@ final class MemberHealth implements HealthSource {
     return member.state().alarms().active().stream().map(Alarm::type).toList();
   }
 
-  @Override public Optional<Stall> stall() { return member.node().status().stall(); }
+  @Override
+  public Optional<Stall> stall() {
+    return member.node().status().stall();
+  }
 
-@Override
+  @Override
   public boolean hasLeader() {
     return member.hasLeader();
   }
@@ -49,7 +52,11 @@ final class MemberHealth implements HealthSource {
       // A read barrier would delay the response beyond the timeout of most probes.
       return CompletableFuture.failedFuture(new IllegalStateException("the member isn't ready"));
     }
-    Optional<Stall> stall = stall(); if (!serializable && stall.isPresent()) { return CompletableFuture.failedFuture(new IllegalStateException(stall.get().toString())); } CompletableFuture<Void> barrier =
+    Optional<Stall> stall = stall();
+    if (!serializable && stall.isPresent()) {
+      return CompletableFuture.failedFuture(new IllegalStateException(stall.get().toString()));
+    }
+    CompletableFuture<Void> barrier =
         serializable ? CompletableFuture.completedFuture(null) : member.router().readBarrier();
     return barrier.thenRun(this::readLocally);
   }

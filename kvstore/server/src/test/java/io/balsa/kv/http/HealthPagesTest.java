@@ -1,16 +1,16 @@
 package io.balsa.kv.http;
 
-import java.time.Duration;
-import io.balsa.raft.model.Stall;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.raft.model.Stall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,8 @@ final class HealthPagesTest {
   private final ScriptedMember member = new ScriptedMember();
   private final EmbeddedChannel channel = new EmbeddedChannel();
 
-  private static final class ScriptedMember implements HealthSource { private Optional<Stall> stall = Optional.empty();
+  private static final class ScriptedMember implements HealthSource {
+    private Optional<Stall> stall = Optional.empty();
     private List<AlarmType> alarms = List.of();
     private boolean hasLeader = true;
     private boolean isLearner;
@@ -39,9 +40,12 @@ final class HealthPagesTest {
       return alarms;
     }
 
-    @Override public Optional<Stall> stall() { return stall; }
+    @Override
+    public Optional<Stall> stall() {
+      return stall;
+    }
 
-@Override
+    @Override
     public boolean hasLeader() {
       return hasLeader;
     }
@@ -110,7 +114,8 @@ final class HealthPagesTest {
   @Test
   void verboseProbesListChecks() {
     assertThat(get("/livez")).isEqualTo("200 ok\n");
-    assertThat(get("/livez?verbose")).isEqualTo("200 [+]serializable_read ok\n[+]progress ok\nok\n");
+    assertThat(get("/livez?verbose"))
+        .isEqualTo("200 [+]serializable_read ok\n[+]progress ok\nok\n");
     assertThat(get("/readyz")).isEqualTo("200 ok\n");
     assertThat(get("/readyz?verbose"))
         .isEqualTo(
@@ -124,7 +129,8 @@ final class HealthPagesTest {
             ok
             """);
     assertThat(get("/readyz?verbose&exclude=linearizable_read&exclude=non_learner&exclude=other"))
-        .isEqualTo("200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\n[+]progress ok\nok\n");
+        .isEqualTo(
+            "200 [+]data_corruption ok\n[+]serializable_read ok\n[+]caught_up ok\n[+]progress ok\nok\n");
   }
 
   @Test
@@ -144,17 +150,18 @@ final class HealthPagesTest {
     assertThat(get("/readyz?exclude=linearizable_read")).isEqualTo("200 ok\n");
   }
 
-  @Test void stallEndsReadinessAtOnceAndLivenessOnlyIfARestartMayHelp() {
-member.stall = Optional.of(new Stall(Stall.Kind.APPLY, Duration.ofSeconds(2), false));
-assertThat(get("/readyz")).startsWith("503 ").contains("2000 ms in applying commands");
-assertThat(get("/livez")).startsWith("200 ");
-member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), true));
-assertThat(get("/livez")).startsWith("200 ");
-member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), false));
-assertThat(get("/livez")).startsWith("503 ").contains("writing the log");
-}
+  @Test
+  void stallEndsReadinessAtOnceAndLivenessOnlyIfARestartMayHelp() {
+    member.stall = Optional.of(new Stall(Stall.Kind.APPLY, Duration.ofSeconds(2), false));
+    assertThat(get("/readyz")).startsWith("503 ").contains("2000 ms in applying commands");
+    assertThat(get("/livez")).startsWith("200 ");
+    member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), true));
+    assertThat(get("/livez")).startsWith("200 ");
+    member.stall = Optional.of(new Stall(Stall.Kind.LOG_WRITE, Duration.ofHours(1), false));
+    assertThat(get("/livez")).startsWith("503 ").contains("writing the log");
+  }
 
-@Test
+  @Test
   void everyCheckHasItsOwnPage() {
     member.isLearner = true;
     member.alarms = List.of(AlarmType.CORRUPT);

@@ -1,6 +1,5 @@
 package io.balsa.kv.simulator;
 
-import io.balsa.kv.simulator.lease.LongStall;
 import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.auth.AuthWorkload;
 import io.balsa.kv.simulator.fault.AbsentMinority;
@@ -9,6 +8,7 @@ import io.balsa.kv.simulator.keys.CompactionOracle;
 import io.balsa.kv.simulator.keys.KeysOracle;
 import io.balsa.kv.simulator.keys.KeysWorkload;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lease.LongStall;
 import io.balsa.kv.simulator.lease.ShortTerms;
 import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.maintenance.BackupWorkload;
@@ -78,7 +78,8 @@ final class Workloads {
           always("caretaker", Caretaker::new),
           sometimes("operator", 50, Operator::new),
           // Before the faults, because their oracle can exclude drifting clocks.
-          sometimes("long-stall", 15, LongStall::new), sometimes("short-terms", 15, ShortTerms::new),
+          sometimes("long-stall", 15, LongStall::new),
+          sometimes("short-terms", 15, ShortTerms::new),
           sometimes("faults", 97, Faults::new),
           sometimes("minority", 70, AbsentMinority::new),
           sometimes("force-new-cluster", 5, ForcedCluster::new),
@@ -101,7 +102,9 @@ final class Workloads {
       return excluding(
           "keys",
           "watches",
-          "leases", "long-stall", "short-terms",
+          "leases",
+          "long-stall",
+          "short-terms",
           "locks",
           "standby",
           "maintenance",

@@ -1,11 +1,11 @@
 package io.balsa.kv.simulator;
 
-import io.balsa.kv.simulator.lease.LongStall;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.simulator.archive.ArchiveWorkload;
 import io.balsa.kv.simulator.fault.Faults;
 import io.balsa.kv.simulator.lease.LeaseWorkload;
+import io.balsa.kv.simulator.lease.LongStall;
 import io.balsa.kv.simulator.lease.ShortTerms;
 import io.balsa.kv.simulator.lock.LockWorkload;
 import io.balsa.kv.simulator.operator.Caretaker;
@@ -31,14 +31,16 @@ final class FeatureSeedsTest {
         run.add(new StandbyWorkload(run));
         run.add(new Caretaker(run));
         run.add(new Faults(run));
-        run.add(new LongStall(run)); run.add(new ShortTerms(run));
+        run.add(new LongStall(run));
+        run.add(new ShortTerms(run));
         run.execute();
         reached.addAll(world.reached().keySet());
       }
     }
     assertThat(reached)
         .contains(
-            "lease renewed", "lease renewed in a long stall",
+            "lease renewed",
+            "lease renewed in a long stall",
             "lease expired",
             "lease expired in short terms",
             "lock granted",

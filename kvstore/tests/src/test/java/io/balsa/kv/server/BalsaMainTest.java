@@ -50,15 +50,23 @@ final class BalsaMainTest {
     }
   }
 
-  @Test void lackOfDirectMemoryExitsWithCodeThree() throws Exception {
-Process process = balsa(List.of("-XX:MaxDirectMemorySize=1k"), "--data-dir=" + dir.resolve("data"), "--listen-client-urls=http://127.0.0.1:" + FreePorts.take(), "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
-try {
-assertThat(process.waitFor(100, TimeUnit.SECONDS)).isTrue();
-assertThat(process.exitValue()).as(output(process)).isEqualTo(3);
-} finally { process.destroyForcibly(); }
-}
+  @Test
+  void lackOfDirectMemoryExitsWithCodeThree() throws Exception {
+    Process process =
+        balsa(
+            List.of("-XX:MaxDirectMemorySize=1k"),
+            "--data-dir=" + dir.resolve("data"),
+            "--listen-client-urls=http://127.0.0.1:" + FreePorts.take(),
+            "--listen-peer-urls=http://127.0.0.1:" + FreePorts.take());
+    try {
+      assertThat(process.waitFor(100, TimeUnit.SECONDS)).isTrue();
+      assertThat(process.exitValue()).as(output(process)).isEqualTo(3);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
 
-@Test
+  @Test
   void sigtermStopsServerWithExitCodeZero() throws Exception {
     int clientPort = FreePorts.take();
     int peerPort = FreePorts.take();
@@ -93,9 +101,11 @@ assertThat(process.exitValue()).as(output(process)).isEqualTo(3);
     return output;
   }
 
-  private static Process balsa(String... args) throws IOException { return balsa(List.of(), args); }
+  private static Process balsa(String... args) throws IOException {
+    return balsa(List.of(), args);
+  }
 
-private static Process balsa(List<String> options, String... args) throws IOException {
+  private static Process balsa(List<String> options, String... args) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -104,7 +114,8 @@ private static Process balsa(List<String> options, String... args) throws IOExce
                 "-cp",
                 System.getProperty("java.class.path"),
                 BalsaMain.class.getName()));
-    command.addAll(1, options); command.addAll(List.of(args));
+    command.addAll(1, options);
+    command.addAll(List.of(args));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     // The JVM prints an extra line if it finds options in these variables.
     builder

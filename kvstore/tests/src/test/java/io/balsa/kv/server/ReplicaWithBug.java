@@ -1,8 +1,8 @@
 package io.balsa.kv.server;
 
-import io.balsa.raft.LogBatch;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.KvResult;
+import io.balsa.raft.LogBatch;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
@@ -28,9 +28,12 @@ abstract class ReplicaWithBug implements Replica {
     return node.readBarrier();
   }
 
-  @Override public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) { return node.readCommittedLog(fromIndex); }
+  @Override
+  public CompletableFuture<LogBatch> readCommittedLog(long fromIndex) {
+    return node.readCommittedLog(fromIndex);
+  }
 
-@Override
+  @Override
   public CompletableFuture<Void> transferLeadership(NodeId target) {
     return node.transferLeadership(target);
   }

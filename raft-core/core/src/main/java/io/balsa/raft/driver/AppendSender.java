@@ -66,7 +66,8 @@ final class AppendSender {
 
   private void addUnlessFull(SerialQueue queue, Append append) {
     if (!queue.isFull()) {
-      executors.logReads().begin(); queue.add(() -> sendFromStore(append));
+      executors.logReads().begin();
+      queue.add(() -> sendFromStore(append));
     }
   }
 
@@ -115,11 +116,14 @@ final class AppendSender {
           return;
         }
         host.peerSender().send(append.to(), group, request(append, prev, entries));
-        prev = entries.get(entries.size() - 1).id(); executors.logReads().nextStep();
+        prev = entries.get(entries.size() - 1).id();
+        executors.logReads().nextStep();
       }
     } catch (RuntimeException | Error e) {
       host.failStop().fail(group + ": can't read the log", e);
-    } finally { executors.logReads().end(); }
+    } finally {
+      executors.logReads().end();
+    }
   }
 
   private static AppendRequest request(Append append, EntryId prev, List<Entry> entries) {

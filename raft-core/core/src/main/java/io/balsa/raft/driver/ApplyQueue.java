@@ -1,12 +1,12 @@
 package io.balsa.raft.driver;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.model.NodeStoppedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +34,11 @@ final class ApplyQueue {
   private @Nullable Activity activity;
 
   /** The number of completed tasks and steps. Only the current task changes it. */
-private final AtomicLong steps = new AtomicLong();
+  private final AtomicLong steps = new AtomicLong();
 
-private volatile boolean isInLongStep;
+  private volatile boolean isInLongStep;
 
-ApplyQueue(ApplyThreads threads) {
+  ApplyQueue(ApplyThreads threads) {
     this.threads = threads;
   }
 
@@ -80,19 +80,29 @@ ApplyQueue(ApplyThreads threads) {
   /** Runs a task of this queue on the current thread. */
   void run(Task task, Activity ofThread) {
     activity = ofThread;
-begin();
-if (task.isMonitored()) { task.body().run(); } else { runUnmonitored(task.body()::run); }
-nextStep();
-end(); }
+    begin();
+    if (task.isMonitored()) {
+      task.body().run();
+    } else {
+      runUnmonitored(task.body()::run);
+    }
+    nextStep();
+    end();
+  }
 
-/** Returns a number that changes with each step, or {@link ProgressMonitor#IDLE}. Thread-safe. */
-long position() { return threads.isScheduled(this) ? steps.get() : ProgressMonitor.IDLE; }
+  /** Returns a number that changes with each step, or {@link ProgressMonitor#IDLE}. Thread-safe. */
+  long position() {
+    return threads.isScheduled(this) ? steps.get() : ProgressMonitor.IDLE;
+  }
 
-/** Returns whether the current step may take long, as a capture or a restore does. Thread-safe. */
-boolean isInLongStep() { return isInLongStep; }
+  /** Returns whether the current step may take long, as a capture or a restore does. Thread-safe. */
+  boolean isInLongStep() {
+    return isInLongStep;
+  }
 
   /** Reports that the current task has made progress. Called only by a task. */
-  void nextStep() { steps.lazySet(steps.getPlain() + 1);
+  void nextStep() {
+    steps.lazySet(steps.getPlain() + 1);
     if (activity != null) {
       activity.nextStep();
     }
@@ -101,9 +111,12 @@ boolean isInLongStep() { return isInLongStep; }
   /** Runs a slow part of the current task without a warning of the {@link StallDetector}. Called only by a task. */
   <E extends Exception> void runUnmonitored(LongStep<E> step) throws E {
     end();
-    isInLongStep = true; try {
+    isInLongStep = true;
+    try {
       step.run();
-    } finally { nextStep(); isInLongStep = false;
+    } finally {
+      nextStep();
+      isInLongStep = false;
       begin();
     }
   }

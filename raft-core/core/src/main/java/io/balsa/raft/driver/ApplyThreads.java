@@ -176,9 +176,11 @@ final class ApplyThreads {
   }
 
   /** Returns whether a task of the queue is running or waits for a thread. */
-synchronized boolean isScheduled(ApplyQueue queue) { return queue.isScheduled; }
+  synchronized boolean isScheduled(ApplyQueue queue) {
+    return queue.isScheduled;
+  }
 
-boolean isStopped() {
+  boolean isStopped() {
     return isStopped;
   }
 

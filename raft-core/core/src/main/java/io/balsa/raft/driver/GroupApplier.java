@@ -1,7 +1,5 @@
 package io.balsa.raft.driver;
 
-import java.io.InputStream;
-import java.io.FilterInputStream;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.invariant.Invariant;
@@ -22,7 +20,9 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -61,7 +61,7 @@ final class GroupApplier<R> {
   private final GroupSnapshots snapshots;
   private final LogCompaction compaction;
   private final ApplicationLogReader logReader;
-private final ApplicationLogReader committedLogReader;
+  private final ApplicationLogReader committedLogReader;
   private final GroupMetrics metrics;
   private final Inbox inbox;
   private final RaftRuntime runtime;
@@ -100,9 +100,9 @@ private final ApplicationLogReader committedLogReader;
   private final AtomicInteger pendingInstalls = new AtomicInteger();
 
   /** The last entry that was submitted. It is committed and locally durable. Written by the event loop. */
-private volatile long submittedIndex;
+  private volatile long submittedIndex;
 
-private volatile boolean stopped;
+  private volatile boolean stopped;
 
   // Only the apply thread changes the next three fields.
   private final StorageRetry retry = new StorageRetry();
@@ -155,7 +155,9 @@ private volatile boolean stopped;
     this.membership = start.membership();
     this.timeMillis = start.timeMillis();
     this.logReader = new ApplicationLogReader(context, this::appliedIndex, firstIndex);
-    this.submittedIndex = start.index(); this.committedLogReader = new ApplicationLogReader(context, () -> submittedIndex, firstIndex); snapshots.setReleaseListener(this::startRequestedSnapshot);
+    this.submittedIndex = start.index();
+    this.committedLogReader = new ApplicationLogReader(context, () -> submittedIndex, firstIndex);
+    snapshots.setReleaseListener(this::startRequestedSnapshot);
   }
 
   long appliedIndex() {
@@ -170,7 +172,9 @@ private volatile boolean stopped;
   }
 
   /** Applies the range after all previously submitted work. Called only on the event loop. */
-  void apply(ApplyRange range) { submittedIndex = range.throughIndex(); committedLogReader.onAdvanced();
+  void apply(ApplyRange range) {
+    submittedIndex = range.throughIndex();
+    committedLogReader.onAdvanced();
     queue.add(new Work.Apply(range));
     applyQueue.execute(this::runQueuedWork);
   }
@@ -212,10 +216,14 @@ private volatile boolean stopped;
     return logReader;
   }
 
-ApplicationLogReader committedLogReader() { return committedLogReader; }
+  ApplicationLogReader committedLogReader() {
+    return committedLogReader;
+  }
 
-/** Returns whether the state machine waits for disk space. Thread-safe. */
-boolean isDiskFull() { return retry.isFailing(); }
+  /** Returns whether the state machine waits for disk space. Thread-safe. */
+  boolean isDiskFull() {
+    return retry.isFailing();
+  }
 
   /** Makes the current state durable. The future completes with the last index that it contains. Thread-safe. */
   void takeSnapshot(CompletableFuture<Long> result) {
@@ -241,7 +249,8 @@ boolean isDiskFull() { return retry.isFailing(); }
   void stop(NodeStoppedException reason) {
     stopped = true;
     compaction.stop(reason);
-    logReader.stop(reason); committedLogReader.stop(reason);
+    logReader.stop(reason);
+    committedLogReader.stop(reason);
   }
 
   private void runQueuedWork() {
@@ -421,7 +430,8 @@ boolean isDiskFull() { return retry.isFailing(); }
     long start = runtime.nanoTime();
     try {
       Failpoints.at(RaftFailpoint.SNAPSHOT_BEFORE_INSTALL);
-      applyQueue.<IOException>runUnmonitored(() -> restoreFrom(snapshots, stateMachine, meta, applyQueue::nextStep));
+      applyQueue.<IOException>runUnmonitored(
+          () -> restoreFrom(snapshots, stateMachine, meta, applyQueue::nextStep));
       retry.onSuccess();
       Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_INSTALL);
     } catch (StorageException.Retryable e) {
@@ -447,10 +457,20 @@ boolean isDiskFull() { return retry.isFailing(); }
   }
 
   /** Restores the state machine from a stored snapshot. Called only on the apply thread. */
-  static void restoreFrom(GroupSnapshots snapshots, StateMachine<?> stateMachine, SnapshotMeta meta, Runnable onProgress) throws IOException {
-InputStream content = new FilterInputStream(snapshots.open(meta)) {
-@Override public int read(byte[] bytes, int offset, int length) throws IOException { onProgress.run(); return super.read(bytes, offset, length); }
-};
+  static void restoreFrom(
+      GroupSnapshots snapshots,
+      StateMachine<?> stateMachine,
+      SnapshotMeta meta,
+      Runnable onProgress)
+      throws IOException {
+    InputStream content =
+        new FilterInputStream(snapshots.open(meta)) {
+          @Override
+          public int read(byte[] bytes, int offset, int length) throws IOException {
+            onProgress.run();
+            return super.read(bytes, offset, length);
+          }
+        };
     try (DataInputStream in = new DataInputStream(new BufferedInputStream(content))) {
       stateMachine.restore(meta, in);
     }

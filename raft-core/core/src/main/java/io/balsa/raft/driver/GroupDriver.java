@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.model.Bytes;
@@ -16,6 +15,7 @@ import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
@@ -134,13 +134,13 @@ public final class GroupDriver<R> {
   }
 
   /** See {@link io.balsa.raft.RaftNode#readIndex}. */
-public CompletableFuture<Long> readIndex(Executor executor) {
-PendingRead<Long> read = openRead(readIndex -> readIndex, executor);
-read.skipApply();
-return read(read, false);
-}
+  public CompletableFuture<Long> readIndex(Executor executor) {
+    PendingRead<Long> read = openRead(readIndex -> readIndex, executor);
+    read.skipApply();
+    return read(read, false);
+  }
 
-private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
+  private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
     if (!read.isFinished() && !offer(new InboxItems.Read(eventHandler, read, byLease))) {
       read.fail(new ReadFailedException(RejectReason.OVERLOADED));
     }
@@ -219,13 +219,13 @@ private <T> CompletableFuture<T> read(PendingRead<T> read, boolean byLease) {
   }
 
   /** Like {@link #readLog}, but includes committed entries that aren't applied yet. */
-public CompletableFuture<List<Entry>> readCommittedLog(long fromIndex) {
-CompletableFuture<List<Entry>> result = new NodeFuture<>(this);
-applier.committedLogReader().read(fromIndex, result);
-return result;
-}
+  public CompletableFuture<List<Entry>> readCommittedLog(long fromIndex) {
+    CompletableFuture<List<Entry>> result = new NodeFuture<>(this);
+    applier.committedLogReader().read(fromIndex, result);
+    return result;
+  }
 
-/** Describes the state machine's state. Called only on the apply thread. */
+  /** Describes the state machine's state. Called only on the apply thread. */
   public SnapshotMeta appliedMeta() {
     return applier.meta();
   }
@@ -272,9 +272,11 @@ return result;
     return eventHandler.snapshotTransfers();
   }
 
-  public Optional<Stall> stall() { return eventHandler.stall(); }
+  public Optional<Stall> stall() {
+    return eventHandler.stall();
+  }
 
-public GroupMetrics metrics() {
+  public GroupMetrics metrics() {
     return context.metrics();
   }
 

@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
@@ -19,6 +18,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.Role;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.protocol.ProposalDecision;
@@ -57,7 +57,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final LostDiskLog lostDisks;
   private final ForwardedChanges forwardedChanges = new ForwardedChanges();
   private final PublishedStatus publishedStatus;
-private final ProgressMonitor progress;
+  private final ProgressMonitor progress;
 
   private final List<Bytes> commands = new ArrayList<>();
   private long commandBytes;
@@ -126,7 +126,8 @@ private final ProgressMonitor progress;
     this.lostDisks = new LostDiskLog(context);
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
-    this.publishedStatus = publishedStatus; this.progress = new ProgressMonitor(context, core, applier);
+    this.publishedStatus = publishedStatus;
+    this.progress = new ProgressMonitor(context, core, applier);
     this.durableTerm = core.status().participation() == Participation.BLANK ? 0 : core.term();
   }
 
@@ -344,9 +345,11 @@ private final ProgressMonitor progress;
   }
 
   /** Thread-safe. */
-Optional<Stall> stall() { return progress.stall(); }
+  Optional<Stall> stall() {
+    return progress.stall();
+  }
 
-void persistCommitHint() {
+  void persistCommitHint() {
     core.persistCommitHint();
     commitHintDueAt = Long.MAX_VALUE;
   }
@@ -368,7 +371,8 @@ void persistCommitHint() {
     feedProposals(now);
     feedReads(reads, false, now);
     feedReads(leaseReads, true, now);
-    progress.update(now); if (core.nextDeadline() <= now) {
+    progress.update(now);
+    if (core.nextDeadline() <= now) {
       feed(new Input.TimePassed(), now);
     }
     context.proposals().expire(now);
@@ -408,7 +412,8 @@ void persistCommitHint() {
                 Math.min(transfers.nextDeadline(), snapshotReceiver.nextDeadline())),
             Math.min(
                 Math.min(context.proposals().nextDeadline(), context.changes().nextDeadline()),
-                Math.min(context.reads().nextDeadline(), commitHintDueAt))); deadline = Math.min(deadline, progress.nextDeadline());
+                Math.min(context.reads().nextDeadline(), commitHintDueAt)));
+    deadline = Math.min(deadline, progress.nextDeadline());
   }
 
   /**

@@ -11,8 +11,8 @@ final class GroupExecutors {
   private final Set<Thread> busyThreads = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final WorkCounter logReads = new WorkCounter();
-private final WorkCounter snapshotWork = new WorkCounter();
-private int running;
+  private final WorkCounter snapshotWork = new WorkCounter();
+  private int running;
   private boolean isShutDown;
 
   GroupExecutors(HostContext host) {
@@ -29,16 +29,27 @@ private int running;
 
   /** Runs the write of a snapshot, or a flush. */
   void snapshot(Runnable task) {
-    execute(host.snapshotWriters(), () -> {
-snapshotWork.begin();
-try { task.run(); } finally { snapshotWork.end(); }
-}); }
+    execute(
+        host.snapshotWriters(),
+        () -> {
+          snapshotWork.begin();
+          try {
+            task.run();
+          } finally {
+            snapshotWork.end();
+          }
+        });
+  }
 
-/** Returns the counter of the log reads for followers. */
-WorkCounter logReads() { return logReads; }
+  /** Returns the counter of the log reads for followers. */
+  WorkCounter logReads() {
+    return logReads;
+  }
 
-/** Returns the counter of flushes, and of the writes and reads of snapshots. */
-WorkCounter snapshotWork() { return snapshotWork; }
+  /** Returns the counter of flushes, and of the writes and reads of snapshots. */
+  WorkCounter snapshotWork() {
+    return snapshotWork;
+  }
 
   /** Returns whether the current thread is running a task of this group. */
   boolean isBusyOnCurrentThread() {

@@ -141,7 +141,12 @@ final class LogCompaction {
     try (captured;
         SnapshotStore.Writer writer = snapshots.create(meta)) {
       new Chunker(host.config().snapshotChunkBytes())
-          .split(captured, chunk -> { writer.write(chunk.bytes()); executors.snapshotWork().nextStep(); });
+          .split(
+              captured,
+              chunk -> {
+                writer.write(chunk.bytes());
+                executors.snapshotWork().nextStep();
+              });
       snapshots.commit(writer, meta);
       onDurable(meta.index(), start);
     } catch (StorageException.Retryable e) {

@@ -253,6 +253,8 @@ final class LogWriter {
     }
   }
 
-/** Returns whether a write waits for disk space. Thread-safe. */
-boolean isDiskFull() { return retry.isFailing(); }
+  /** Returns whether a write waits for disk space. Thread-safe. */
+  boolean isDiskFull() {
+    return retry.isFailing();
+  }
 }

@@ -22,7 +22,7 @@ final class PendingRead<T> {
 
   private final Runnable onReleased;
   private final long deadlineNanos;
-private boolean awaitsApply = true;
+  private boolean awaitsApply = true;
 
   /**
    * {@code query} receives the read index. {@code onReleased} is called once, when the read is finished and in no queue.
@@ -47,11 +47,15 @@ private boolean awaitsApply = true;
   }
 
   /** Lets the executor run the read as soon as it is granted. Call this method before the read enters the inbox. */
-void skipApply() { awaitsApply = false; }
+  void skipApply() {
+    awaitsApply = false;
+  }
 
-boolean awaitsApply() { return awaitsApply; }
+  boolean awaitsApply() {
+    return awaitsApply;
+  }
 
-long deadlineNanos() {
+  long deadlineNanos() {
     return deadlineNanos;
   }
 

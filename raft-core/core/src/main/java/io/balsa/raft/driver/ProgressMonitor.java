@@ -1,8 +1,8 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.Stall;
 import io.balsa.raft.model.Stall.Kind;
-import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.protocol.RaftCore;
 import java.time.Duration;
 import java.util.Optional;
@@ -59,7 +59,11 @@ final class ProgressMonitor {
 
   /** Returns when {@link #update} is due. A group without unfinished work needs no timer. */
   long nextDeadline() {
-    boolean isIdle = stall.isEmpty() && logReads.position == IDLE && applying.position == IDLE && snapshots.position == IDLE;
+    boolean isIdle =
+        stall.isEmpty()
+            && logReads.position == IDLE
+            && applying.position == IDLE
+            && snapshots.position == IDLE;
     return isIdle ? Long.MAX_VALUE : sampledAt + config.heartbeatIntervalNanos();
   }
 
@@ -73,7 +77,8 @@ final class ProgressMonitor {
     // Read before the position, which changes before a long step ends.
     Kind onApplyThread = context.applyQueue().isInLongStep() ? Kind.SNAPSHOT : Kind.APPLY;
     logReads.update(context.executors().logReads().position(), elapsedNanos);
-    applying.update(applier.isDiskFull() ? DISK_FULL : context.applyQueue().position(), elapsedNanos);
+    applying.update(
+        applier.isDiskFull() ? DISK_FULL : context.applyQueue().position(), elapsedNanos);
     snapshots.update(context.executors().snapshotWork().position(), elapsedNanos);
     Optional<Stall> sampled =
         stallOf(Kind.LOG_READ, logReads)
@@ -82,7 +87,9 @@ final class ProgressMonitor {
     core.setStall(sampled.map(Stall::kind));
     publish(
         core.logWriteStall()
-            .map(duration -> new Stall(Kind.LOG_WRITE, duration, context.host().writer().isDiskFull()))
+            .map(
+                duration ->
+                    new Stall(Kind.LOG_WRITE, duration, context.host().writer().isDiskFull()))
             .or(() -> sampled));
   }
 
@@ -90,7 +97,8 @@ final class ProgressMonitor {
     int timeouts = kind == Kind.SNAPSHOT ? SNAPSHOT_TIMEOUTS : 1;
     return work.waitedNanos < timeouts * config.electionTimeoutNanos()
         ? Optional.empty()
-        : Optional.of(new Stall(kind, Duration.ofNanos(work.waitedNanos), work.position == DISK_FULL));
+        : Optional.of(
+            new Stall(kind, Duration.ofNanos(work.waitedNanos), work.position == DISK_FULL));
   }
 
   private void publish(Optional<Stall> next) {
@@ -99,7 +107,9 @@ final class ProgressMonitor {
     if (next.isPresent() && !next.map(Stall::kind).equals(last.map(Stall::kind))) {
       log.warn(
           "{}/{}: {}. Until that changes, this node leads only if no other voter is better off. Check its disk and its load",
-          context.host().self(), context.group(), next.get());
+          context.host().self(),
+          context.group(),
+          next.get());
     } else if (next.isEmpty() && last.isPresent()) {
       log.info("{}/{}: continuing after {}", context.host().self(), context.group(), last.get());
     }

@@ -207,7 +207,13 @@ final class SnapshotSender {
     }
 
     private void pullChunk(Chunker chunker) throws IOException {
-      Chunker.Chunk chunk; context.executors().snapshotWork().begin(); try { chunk = chunker.read(content); } finally { context.executors().snapshotWork().end(); }
+      Chunker.Chunk chunk;
+      context.executors().snapshotWork().begin();
+      try {
+        chunk = chunker.read(content);
+      } finally {
+        context.executors().snapshotWork().end();
+      }
       after(offer(chunk), chunk.last() ? stored -> onStored() : room -> pullChunk(chunker));
     }
 

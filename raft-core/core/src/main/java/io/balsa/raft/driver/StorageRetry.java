@@ -43,9 +43,11 @@ final class StorageRetry {
   }
 
   /** Returns whether the last call has failed. Thread-safe. */
-boolean isFailing() { return failing != null; }
+  boolean isFailing() {
+    return failing != null;
+  }
 
-void onSuccess() {
+  void onSuccess() {
     if (failing != null) {
       log.info("disk space is available again: continuing to {}", failing);
       failing = null;

@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-
 /** Counts the unfinished tasks and the completed steps of one kind of work, for {@link ProgressMonitor}. Thread-safe. */
 final class WorkCounter {
   private int unfinished;

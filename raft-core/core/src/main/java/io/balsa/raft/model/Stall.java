@@ -29,6 +29,10 @@ public record Stall(Kind kind, Duration duration, boolean isDiskFull) {
   /** Describes the stall for operators. */
   @Override
   public String toString() {
-    return "no progress for " + duration.toMillis() + " ms in " + kind.work + (isDiskFull ? ": the disk is full" : "");
+    return "no progress for "
+        + duration.toMillis()
+        + " ms in "
+        + kind.work
+        + (isDiskFull ? ": the disk is full" : "");
   }
 }

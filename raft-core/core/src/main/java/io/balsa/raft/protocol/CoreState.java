@@ -1,6 +1,5 @@
 package io.balsa.raft.protocol;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -13,6 +12,7 @@ import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.election.ElectionTimer;
 import io.balsa.raft.protocol.election.InitialContacts;
 import io.balsa.raft.protocol.election.LeaderStickiness;
@@ -28,7 +28,6 @@ import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import io.balsa.raft.protocol.replication.InflightWindow;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedSet;
 
 /**
@@ -51,7 +50,7 @@ final class CoreState {
   final PendingWrites writes;
   final LogPositions positions;
   final ApplyLag applyLag;
-final LocalHealth health;
+  final LocalHealth health;
   final MembershipHistory memberships;
   final RemovalDetector removal;
   final ElectionTimer electionTimer;
@@ -122,7 +121,8 @@ final LocalHealth health;
     this.sizes = new LogSizes(restored.base().index(), restored.lastIndex());
     this.writes = new PendingWrites(restored.lastIndex());
     this.positions = new LogPositions(appliedIndex);
-    this.health = new LocalHealth(writes, config.electionTimeoutNanos(), nowNanos); this.applyLag = new ApplyLag(config.heartbeatIntervalNanos());
+    this.health = new LocalHealth(writes, config.electionTimeoutNanos(), nowNanos);
+    this.applyLag = new ApplyLag(config.heartbeatIntervalNanos());
     this.memberships = new MembershipHistory(restored.base().membership(), restored.memberships());
     this.removal = new RemovalDetector(self, memberships);
     this.electionTimer =
@@ -256,9 +256,13 @@ final LocalHealth health;
   }
 
   /** Returns whether any work that a leader needs makes no progress. */
-boolean isStalled() { return health.stall(now).isPresent(); }
+  boolean isStalled() {
+    return health.stall(now).isPresent();
+  }
 
-boolean isStalledIn(Stall.Kind work) { return health.stall(now).orElse(null) == work; }
+  boolean isStalledIn(Stall.Kind work) {
+    return health.stall(now).orElse(null) == work;
+  }
 
   /** Returns whether the state machine has yet to restore the snapshot that has replaced the log. */
   boolean isRestoring() {

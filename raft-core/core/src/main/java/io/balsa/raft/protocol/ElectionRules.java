@@ -1,6 +1,5 @@
 package io.balsa.raft.protocol;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message.PreVoteRequest;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.TimeoutNow;
@@ -8,6 +7,7 @@ import io.balsa.raft.message.Message.VoteRequest;
 import io.balsa.raft.message.Message.VoteResponse;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
@@ -19,8 +19,8 @@ final class ElectionRules {
   private final CoreState state;
   private final RoleTransitions roles;
 
-/** The latest term in which this node has let an election timeout pass because of a stall. */
-private long yieldedInTerm = -1;
+  /** The latest term in which this node has let an election timeout pass because of a stall. */
+  private long yieldedInTerm = -1;
 
   ElectionRules(CoreState state, RoleTransitions roles) {
     this.state = state;
@@ -58,12 +58,15 @@ private long yieldedInTerm = -1;
    * entries would become durable (trap L16). With any other stall it yields once per term, because it may be the only
    * voter that can win.
    */
-private boolean yieldsElection() {
-if (state.isStalled() && yieldedInTerm != state.term()) { yieldedInTerm = state.term(); return true; }
-return state.isStalledIn(Stall.Kind.LOG_WRITE);
-}
+  private boolean yieldsElection() {
+    if (state.isStalled() && yieldedInTerm != state.term()) {
+      yieldedInTerm = state.term();
+      return true;
+    }
+    return state.isStalledIn(Stall.Kind.LOG_WRITE);
+  }
 
-void becomeLeaderless() {
+  void becomeLeaderless() {
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
   }
 

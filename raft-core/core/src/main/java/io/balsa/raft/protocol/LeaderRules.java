@@ -109,18 +109,23 @@ final class LeaderRules {
       if (command.size() > state.config.commandBytesMax()) {
         return Optional.of(RejectReason.TOO_LARGE);
       }
-    } if (isApplyBacklogFull()) { return Optional.of(RejectReason.OVERLOADED); }
+    }
+    if (isApplyBacklogFull()) {
+      return Optional.of(RejectReason.OVERLOADED);
+    }
     return !state.isLogBacklogFull && leader.uncommitted.hasRoomFor(bytesOf(commands))
         ? Optional.empty()
         : Optional.of(RejectReason.OVERLOADED);
   }
 
   /** A stalled leader also refuses forwarded proposals beyond the limit, so that a busy follower can catch up and take over. */
-private boolean isApplyBacklogFull() {
-return state.positions.commitIndex() - state.positions.appliedIndex() > state.config.unappliedEntriesMax() && state.isStalled();
-}
+  private boolean isApplyBacklogFull() {
+    return state.positions.commitIndex() - state.positions.appliedIndex()
+            > state.config.unappliedEntriesMax()
+        && state.isStalled();
+  }
 
-private static long bytesOf(List<Bytes> commands) {
+  private static long bytesOf(List<Bytes> commands) {
     long bytes = 0;
     for (Bytes command : commands) {
       bytes += command.size() + Entry.OVERHEAD_BYTES;

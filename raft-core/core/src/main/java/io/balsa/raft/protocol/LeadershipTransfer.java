@@ -1,8 +1,8 @@
 package io.balsa.raft.protocol;
 
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Transfer;
 import io.balsa.raft.protocol.replication.Progress;
@@ -64,7 +64,8 @@ final class LeadershipTransfer {
     maybeStepDown();
     if (state.role instanceof LeaderState leader) {
       Optional<NodeId> target =
-          state.isRestoring() || state.isStalled() ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
+          state.isRestoring() || state.isStalled()
+              ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
               : priorityTransfer.takeDue(leader);
       target.ifPresent(voter -> onTransferLeadership(leader, voter));
     }
@@ -82,7 +83,8 @@ final class LeadershipTransfer {
    * cause more writes. The leader repeats this check with each heartbeat.
    */
   private void maybeStepDown() {
-    if (state.role instanceof LeaderState leader && (state.isStalledIn(Stall.Kind.LOG_WRITE) || state.isStalledIn(Stall.Kind.LOG_READ))) {
+    if (state.role instanceof LeaderState leader
+        && (state.isStalledIn(Stall.Kind.LOG_WRITE) || state.isStalledIn(Stall.Kind.LOG_READ))) {
       successor(leader)
           .ifPresent(
               successor -> {
@@ -102,13 +104,14 @@ final class LeadershipTransfer {
         state,
         leader,
         voter ->
-            othersFormQuorum
-                && Successors.isActive(state, leader, voter)
-                && isBetterOff(voter)); }
+            othersFormQuorum && Successors.isActive(state, leader, voter) && isBetterOff(voter));
+  }
 
-private boolean isBetterOff(Progress voter) {
-return state.isStalledIn(Stall.Kind.LOG_WRITE) ? voter.matchIndex() > state.writes.persistedIndex() : !voter.isLagging();
-}
+  private boolean isBetterOff(Progress voter) {
+    return state.isStalledIn(Stall.Kind.LOG_WRITE)
+        ? voter.matchIndex() > state.writes.persistedIndex()
+        : !voter.isLagging();
+  }
 
   /** Returns the voter that can take over soonest. Voters that are unreachable or receive a snapshot aren't considered. */
   Optional<NodeId> readySuccessor(LeaderState leader) {

@@ -1,9 +1,9 @@
 package io.balsa.raft.protocol;
 
 import io.balsa.raft.model.Stall;
+import io.balsa.raft.protocol.log.PendingWrites;
 import java.time.Duration;
 import java.util.Optional;
-import io.balsa.raft.protocol.log.PendingWrites;
 
 /** Tells whether this node makes progress with all the work that a leader needs (trap L16, decision 72). */
 final class LocalHealth {

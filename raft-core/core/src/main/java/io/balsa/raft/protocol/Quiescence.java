@@ -72,7 +72,8 @@ final class Quiescence {
         && leader.transfer.isEmpty()
         && leader.removals.isEmpty()
         && !state.membership().isJoint()
-        && state.isVoter() && !state.isStalled()
+        && state.isVoter()
+        && !state.isStalled()
         && !state.prefersOtherLeader()
         && isSettled()
         && leader.progress.values().stream().allMatch(this::isUpToDate);

@@ -1,7 +1,5 @@
 package io.balsa.raft.protocol;
 
-import java.time.Duration;
-import io.balsa.raft.model.Stall;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.AppendAccepted;
@@ -30,10 +28,12 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role;
+import io.balsa.raft.model.Stall;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.membership.Epochs;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -142,12 +142,16 @@ public final class RaftCore {
   }
 
   /** Sets the driver's work that makes no progress, if any. The core times the writes of its log itself. */
-public void setStall(Optional<Stall.Kind> stall) { state.health.report(stall, state.now); }
+  public void setStall(Optional<Stall.Kind> stall) {
+    state.health.report(stall, state.now);
+  }
 
-/** Returns for how long the log has completed no write; empty unless this is a stall. */
-public Optional<Duration> logWriteStall() { return state.health.logWriteStall(state.now); }
+  /** Returns for how long the log has completed no write; empty unless this is a stall. */
+  public Optional<Duration> logWriteStall() {
+    return state.health.logWriteStall(state.now);
+  }
 
-/** Returns the effects of all inputs since the last call. */
+  /** Returns the effects of all inputs since the last call. */
   public Ready takeReady() {
     // In every role, so that a former leader knows its lag when the first heartbeat arrives.
     var unused = state.applyLag.update(state.positions, state.now);

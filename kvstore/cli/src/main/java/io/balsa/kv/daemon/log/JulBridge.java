@@ -13,12 +13,18 @@ public final class JulBridge extends Handler {
   @Override
   public void publish(LogRecord record) {
     LoggerFactory.getLogger(String.valueOf(record.getLoggerName()))
-        .atLevel(levelOf(record.getLevel().intValue())).setCause(record.getThrown()).log(formatter.formatMessage(record));
+        .atLevel(levelOf(record.getLevel().intValue()))
+        .setCause(record.getThrown())
+        .log(formatter.formatMessage(record));
   }
 
   private static org.slf4j.event.Level levelOf(int value) {
-    if (value >= Level.SEVERE.intValue()) { return org.slf4j.event.Level.ERROR; }
-    return value >= Level.WARNING.intValue() ? org.slf4j.event.Level.WARN : org.slf4j.event.Level.INFO;
+    if (value >= Level.SEVERE.intValue()) {
+      return org.slf4j.event.Level.ERROR;
+    }
+    return value >= Level.WARNING.intValue()
+        ? org.slf4j.event.Level.WARN
+        : org.slf4j.event.Level.INFO;
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.balsa.kv.daemon.log;
 
-import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -11,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.Layout;
+import ch.qos.logback.core.LayoutBase;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.rolling.RollingFileAppender;
@@ -61,18 +61,29 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   }
 
   /** Blocks until the queued lines are written, but not for long. Call this before {@link Runtime#halt}. */
-public static void flush() {
-if (isLoaded && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).iteratorForAppenders().forEachRemaining(appender -> { if (appender instanceof QueuedAppender queue) { queue.flush(); } });
-}}
+  public static void flush() {
+    if (isLoaded && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      context
+          .getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
+          .iteratorForAppenders()
+          .forEachRemaining(
+              appender -> {
+                if (appender instanceof QueuedAppender queue) {
+                  queue.flush();
+                }
+              });
+    }
+  }
 
-private static void flushAtExit() {
-try { Runtime.getRuntime().addShutdownHook(new Thread(LogSetup::flush, "balsa-log-flush")); }
-catch (IllegalStateException e) {
-// The process is already ending.
-}}
+  private static void flushAtExit() {
+    try {
+      Runtime.getRuntime().addShutdownHook(new Thread(LogSetup::flush, "balsa-log-flush"));
+    } catch (IllegalStateException e) {
+      // The process is already ending.
+    }
+  }
 
-@Override
+  @Override
   public ExecutionStatus configure(LoggerContext context) {
     isLoaded = true;
     LogSettings settings = chosen;
@@ -82,7 +93,8 @@ catch (IllegalStateException e) {
     }
     configure(context, settings == null ? LogSettings.stderr(level) : settings);
     context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(Level.toLevel(level, Level.INFO));
-    flushAtExit(); return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    flushAtExit();
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
   static void configure(LoggerContext context, LogSettings settings) {
@@ -148,11 +160,20 @@ catch (IllegalStateException e) {
     LayoutWrappingEncoder<String> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(root.getLoggerContext());
     encoder.setCharset(StandardCharsets.UTF_8);
-    encoder.setLayout(new LayoutBase<>() { @Override public String doLayout(String line) { return line; } });
+    encoder.setLayout(
+        new LayoutBase<>() {
+          @Override
+          public String doLayout(String line) {
+            return line;
+          }
+        });
     encoder.start();
     output.setContext(root.getLoggerContext());
     output.setEncoder(encoder);
     output.start();
-    QueuedAppender queue = new QueuedAppender(layout, output); queue.setContext(root.getLoggerContext()); queue.start(); root.addAppender(queue);
+    QueuedAppender queue = new QueuedAppender(layout, output);
+    queue.setContext(root.getLoggerContext());
+    queue.start();
+    root.addAppender(queue);
   }
 }

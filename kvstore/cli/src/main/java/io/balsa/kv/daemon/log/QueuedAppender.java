@@ -8,8 +8,8 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.Layout;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
-import java.util.Queue;
 import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +80,8 @@ final class QueuedAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
     queuedChars -= lines.remove().length();
     if (dropped > 0 && queuedChars < QUEUED_CHARS_MAX / 2) {
       Logger logger = ((LoggerContext) getContext()).getLogger(QueuedAppender.class);
-      String text = "dropped " + dropped + " lines of the log, because this output was blocked or too slow";
+      String text =
+          "dropped " + dropped + " lines of the log, because this output was blocked or too slow";
       append(new LoggingEvent(Logger.FQCN, logger, Level.WARN, text, null, null));
       dropped = 0;
     }

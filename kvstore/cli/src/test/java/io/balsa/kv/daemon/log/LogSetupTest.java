@@ -54,7 +54,8 @@ final class LogSetupTest {
   void jsonLineHasFieldNamesOfEtcd() throws Exception {
     configure(Format.JSON, Optional.empty());
     log.debug("hidden");
-    log.warn("slow \"disk\": {} ms", 7, new IOException("no space")); context.stop(); // Waits until the lines are written.
+    log.warn("slow \"disk\": {} ms", 7, new IOException("no space"));
+    context.stop(); // Waits until the lines are written.
     JsonObject line = JsonParser.parseString(Files.readString(file)).getAsJsonObject();
     assertThat(line.get("level").getAsString()).isEqualTo("warn");
     assertThat(line.get("ts").getAsString())

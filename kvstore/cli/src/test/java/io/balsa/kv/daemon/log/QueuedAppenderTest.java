@@ -1,35 +1,14 @@
 package io.balsa.kv.daemon.log;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.LoggingEvent;
-import ch.qos.logback.classic.util.LogbackMDCAdapter;
-import ch.qos.logback.core.LayoutBase;
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
-import io.balsa.kv.daemon.log.LogSettings.Format;
-import io.balsa.kv.daemon.log.LogSettings.Rotation;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.Logger;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.core.AppenderBase;
-import org.junit.jupiter.api.Timeout;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 final class QueuedAppenderTest {
   @Test
@@ -37,9 +16,14 @@ final class QueuedAppenderTest {
   void blockedOutputLosesLinesAndSaysHowMany() throws InterruptedException {
     CompletableFuture<Void> unblocked = new CompletableFuture<>();
     BlockingQueue<String> written = new LinkedBlockingQueue<>();
-    AppenderBase<String> output = new AppenderBase<>() {
-      @Override protected void append(String line) { unblocked.join(); written.add(line); }
-    };
+    AppenderBase<String> output =
+        new AppenderBase<>() {
+          @Override
+          protected void append(String line) {
+            unblocked.join();
+            written.add(line);
+          }
+        };
     output.start();
     LoggerContext context = new LoggerContext();
     QueuedAppender queue = new QueuedAppender(new JsonLayout(), output);

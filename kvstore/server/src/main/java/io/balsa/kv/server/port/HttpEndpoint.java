@@ -1,6 +1,5 @@
 package io.balsa.kv.server.port;
 
-import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.http.BrowserRequestFilter;
 import io.balsa.kv.http.HealthEndpoint;
@@ -14,6 +13,7 @@ import io.balsa.kv.http.VersionEndpoint;
 import io.balsa.kv.http.console.ConsolePages;
 import io.balsa.kv.http.debug.DebugPages;
 import io.balsa.kv.metrics.MemberMetrics;
+import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.raft.spi.RaftRuntime;
 import java.util.List;
 import java.util.Set;
@@ -57,7 +57,8 @@ public final class HttpEndpoint {
       MemberMetrics metrics) {
     Executor threads = runtime.pool("kv-http", THREADS);
     JsonGateway gateway = new JsonGateway(dispatcher, threads, settings.messageBytesMax());
-    HttpHandler metricsPage = new MetricsEndpoint(metrics, new DiagnosticLane(runtime, "kv-metrics"));
+    HttpHandler metricsPage =
+        new MetricsEndpoint(metrics, new DiagnosticLane(runtime, "kv-metrics"));
     HttpRoutes routes = new HttpRoutes().get("/version", new VersionEndpoint());
     if (settings.gateway()) {
       routes.api(gateway);

@@ -39,7 +39,8 @@ final class ProcessFaults {
             50,
             process -> process.stall(dice.oneOf(process.laneNames()), dice.nanos())),
         ofProcess("stalled-apply", 35, process -> process.stall("balsa-apply", dice.nanos())),
-        new Fault("long-command", 25, victim -> stallAllApplies()), ofProcess(
+        new Fault("long-command", 25, victim -> stallAllApplies()),
+        ofProcess(
             "slow-snapshots", 20, process -> process.stall("balsa-transfer", 4 * dice.nanos())),
         ofProcess(
             "wall-clock",
@@ -91,12 +92,16 @@ final class ProcessFaults {
   }
 
   /** All members wait for one command, and finish it at different times. */
-private void stallAllApplies() {
-long nanos = dice.nanos();
-for (SimMember member : cluster.members()) { member.process().ifPresent(process -> process.runtime().stall("balsa-apply", nanos + dice.nanos() / 4)); }
-}
+  private void stallAllApplies() {
+    long nanos = dice.nanos();
+    for (SimMember member : cluster.members()) {
+      member
+          .process()
+          .ifPresent(process -> process.runtime().stall("balsa-apply", nanos + dice.nanos() / 4));
+    }
+  }
 
-private void cutAllPower() {
+  private void cutAllPower() {
     for (SimMember member : cluster.members()) {
       cluster.startAfter(member, dice.nanos() / 2);
       member.losePower();

@@ -24,9 +24,9 @@ final class Incarnation {
   long promisedNanos;
 
   /** The highest commit index at the latest promise. The state may lack the entry that has cleared its checkpoint. */
-long promisedAtIndex;
+  long promisedAtIndex;
 
-/** The latest time at which a renewal was received or answered. */
+  /** The latest time at which a renewal was received or answered. */
   long renewedNanos;
 
   /** The time from the replicated lease clock to its deadline, if it has a checkpoint. */

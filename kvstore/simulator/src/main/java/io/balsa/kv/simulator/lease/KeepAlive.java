@@ -22,7 +22,7 @@ public final class KeepAlive implements Receiver<LeaseKeepAliveResponse> {
   private @Nullable SimCall stream;
   private long heardNanos;
   private long renewedNanos;
-private int unanswered;
+  private int unanswered;
   private boolean isFinished;
 
   /** The lease that is renewed periodically; 0 for none. */
@@ -68,15 +68,20 @@ private int unanswered;
   }
 
   /** Returns the time of the latest successful renewal. */
-long renewedNanos() { return renewedNanos; }
+  long renewedNanos() {
+    return renewedNanos;
+  }
 
-public boolean hasEnded() {
+  public boolean hasEnded() {
     return isFinished && (stream == null || !stream.isOpen());
   }
 
   @Override
   public void onResponse(LeaseKeepAliveResponse response) {
-    unanswered--; if (response.getTTL() > 0) { renewedNanos = run.now(); }
+    unanswered--;
+    if (response.getTTL() > 0) {
+      renewedNanos = run.now();
+    }
     heardNanos = run.now();
     if (response.getTTL() == 0 && response.getID() == kept) {
       kept = 0;

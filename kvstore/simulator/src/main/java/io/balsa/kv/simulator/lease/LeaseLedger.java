@@ -75,9 +75,11 @@ public final class LeaseLedger implements MemberListener {
   }
 
   /** Returns the last entry that any member has applied. */
-long newestIndex() { return newestIndex; }
+  long newestIndex() {
+    return newestIndex;
+  }
 
-Collection<Incarnation> existing() {
+  Collection<Incarnation> existing() {
     return existing.values();
   }
 

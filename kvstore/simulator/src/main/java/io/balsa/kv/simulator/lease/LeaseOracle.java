@@ -1,24 +1,24 @@
 package io.balsa.kv.simulator.lease;
 
-import java.util.ArrayList;
-import java.util.function.LongSupplier;
-import io.balsa.kv.engine.Engine;
-import io.balsa.kv.simulator.member.MemberListener;
-import io.balsa.kv.simulator.member.MemberProcess;
 import static io.balsa.raft.testkit.world.World.MILLI;
 import static io.balsa.raft.testkit.world.World.SECOND;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
+import io.balsa.kv.engine.Engine;
 import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.simulator.history.History;
+import io.balsa.kv.simulator.member.MemberListener;
+import io.balsa.kv.simulator.member.MemberProcess;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
 import io.balsa.raft.NodeStatus;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /** Checks that no lease ends early, that every abandoned lease ends, and that keys end together with their lease. */
 public final class LeaseOracle implements Workload, MemberListener {
@@ -45,10 +45,10 @@ public final class LeaseOracle implements Workload, MemberListener {
   private long stableTerm;
 
   private long stableSinceNanos;
-private long stalledUntilNanos;
+  private long stalledUntilNanos;
 
-/** The commit index of each process, also of those that have ended since they answered a renewal. */
-private final List<LongSupplier> commitIndexes = new ArrayList<>();
+  /** The commit index of each process, also of those that have ended since they answered a renewal. */
+  private final List<LongSupplier> commitIndexes = new ArrayList<>();
 
   private LeaseOracle(StoreRun run) {
     this.run = run;
@@ -75,26 +75,34 @@ private final List<LongSupplier> commitIndexes = new ArrayList<>();
 
   @Override
   public void start() {
-    run.cluster().addListener(ledger); run.cluster().addListener(this);
+    run.cluster().addListener(ledger);
+    run.cluster().addListener(this);
     run.cluster().clients().observe(responses);
     history.addListener((revision, events) -> events.forEach(this::checkKey));
     run.every(250 * MILLI, this::checkLiveness);
     run.every(100 * MILLI, () -> ledger.existing().forEach(this::checkCheckpoint));
   }
 
-  @Override public void onOpened(MemberProcess process, Engine engine) { commitIndexes.add(() -> engine.context().node().status().commitIndex()); }
+  @Override
+  public void onOpened(MemberProcess process, Engine engine) {
+    commitIndexes.add(() -> engine.context().node().status().commitIndex());
+  }
 
-/** Records that all leases have their full TTL from now on. */
+  /** Records that all leases have their full TTL from now on. */
   public void promiseAll() {
     ledger.existing().forEach(lease -> promise(lease, run.now()));
   }
 
   /** Announces a stall after the faults have ended. No leader is stable meanwhile. */
-void onStall(long nanos) { stalledUntilNanos = run.now() + nanos; }
+  void onStall(long nanos) {
+    stalledUntilNanos = run.now() + nanos;
+  }
 
-void promise(Incarnation lease, long fromNanos) {
+  void promise(Incarnation lease, long fromNanos) {
     lease.promisedNanos = Math.max(lease.promisedNanos, fromNanos + lease.ttlSeconds * SECOND);
-    lease.renewedNanos = run.now(); lease.promisedAtIndex = commitIndexes.stream().mapToLong(LongSupplier::getAsLong).max().orElse(0);
+    lease.renewedNanos = run.now();
+    lease.promisedAtIndex =
+        commitIndexes.stream().mapToLong(LongSupplier::getAsLong).max().orElse(0);
     if (lease.hasExpired) {
       checkEnd(lease, lease.endNanos, lease.promisedNanos);
     }
@@ -111,7 +119,10 @@ void promise(Incarnation lease, long fromNanos) {
   }
 
   /** A new leader may continue from the checkpoint at any time, after applying all committed entries. */
-  private void checkCheckpoint(Incarnation lease) { if (ledger.newestIndex() < lease.promisedAtIndex) { return; }
+  private void checkCheckpoint(Incarnation lease) {
+    if (ledger.newestIndex() < lease.promisedAtIndex) {
+      return;
+    }
     lease.checkpointMillis.ifPresent(
         millis -> checkEnd(lease, run.now() + millis * MILLI, lease.promisedNanos));
   }

@@ -1,27 +1,22 @@
 package io.balsa.kv.simulator.lease;
 
+import static io.balsa.raft.testkit.world.World.MILLI;
+import static io.balsa.raft.testkit.world.World.SECOND;
+
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
-import io.balsa.kv.proto.LeaseKeepAliveRequest;
-import io.balsa.kv.proto.LeaseTimeToLiveRequest;
-import io.balsa.kv.proto.Member;
-import io.balsa.kv.proto.MoveLeaderRequest;
-import io.balsa.kv.simulator.client.Receiver;
 import io.balsa.kv.simulator.client.Reply;
-import io.balsa.kv.simulator.client.SimCall;
 import io.balsa.kv.simulator.client.SimClient;
 import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.raft.NodeStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import static io.balsa.raft.testkit.world.World.MILLI;
-import static io.balsa.raft.testkit.world.World.SECOND;
-import io.balsa.raft.NodeStatus;
 
 /**
  * After the other checks, stops the state machine of the leader, or of all members, for longer than a TTL. The leadership
@@ -30,7 +25,11 @@ import io.balsa.raft.NodeStatus;
 public final class LongStall implements Workload {
   private static final int TTL_ELECTIONS = 8;
 
-  private enum Kind { LEADER, ALL, ALL_AND_LEADER_CRASHES }
+  private enum Kind {
+    LEADER,
+    ALL,
+    ALL_AND_LEADER_CRASHES
+  }
 
   private final StoreRun run;
   private final SimCluster cluster;
@@ -50,10 +49,19 @@ public final class LongStall implements Workload {
   public void check() {
     awaitHealth();
     SimMember leader = cluster.leader().orElseThrow();
-    List<SimMember> voters = cluster.running().stream().filter(member -> cluster.listedAt(member).filter(listed -> !listed.getIsLearner()).isPresent()).toList();
+    List<SimMember> voters =
+        cluster.running().stream()
+            .filter(
+                member ->
+                    cluster.listedAt(member).filter(listed -> !listed.getIsLearner()).isPresent())
+            .toList();
     Kind kind = voters.size() < 3 ? Kind.ALL : Kind.values()[random.nextInt(Kind.values().length)];
-    List<SimMember> survivors = voters.stream().filter(member -> kind != Kind.ALL_AND_LEADER_CRASHES || !member.equals(leader)).toList();
-    SimClient client = cluster.clients().create("patient").pin(survivors.get(random.nextInt(survivors.size())));
+    List<SimMember> survivors =
+        voters.stream()
+            .filter(member -> kind != Kind.ALL_AND_LEADER_CRASHES || !member.equals(leader))
+            .toList();
+    SimClient client =
+        cluster.clients().create("patient").pin(survivors.get(random.nextInt(survivors.size())));
     Reply<LeaseGrantResponse> held = run.await(client.call(Rpc.LEASE_GRANT, grant()));
     Reply<LeaseGrantResponse> idle = run.await(client.call(Rpc.LEASE_GRANT, grant()));
     if (!held.isOk() || !idle.isOk()) {
@@ -88,26 +96,46 @@ public final class LongStall implements Workload {
     }
     while (run.now() + 100 * MILLI < start + nanos) {
       run.sleep(100 * MILLI);
-      run.check(run.now() - Math.max(start, keepAlive.renewedNanos()) < ttlNanos, "RenewalsAreAnswered", "no renewal has succeeded for a TTL; stalled: %s", kind);
+      run.check(
+          run.now() - Math.max(start, keepAlive.renewedNanos()) < ttlNanos,
+          "RenewalsAreAnswered",
+          "no renewal has succeeded for a TTL; stalled: %s",
+          kind);
     }
     keepAlive.finish();
-    boolean isRight = switch (kind) {
-      case LEADER -> term() == term + 1 && !cluster.leader().equals(Optional.of(leader));
-      case ALL -> term() == term;
-      case ALL_AND_LEADER_CRASHES -> term() > term;
-    };
-    run.check(isRight, "StalledLeaderHandsOver", "term %d has followed %d; stalled: %s", term(), term, kind);
+    boolean isRight =
+        switch (kind) {
+          case LEADER -> term() == term + 1 && !cluster.leader().equals(Optional.of(leader));
+          case ALL -> term() == term;
+          case ALL_AND_LEADER_CRASHES -> term() > term;
+        };
+    run.check(
+        isRight,
+        "StalledLeaderHandsOver",
+        "term %d has followed %d; stalled: %s",
+        term(),
+        term,
+        kind);
   }
 
-  private LeaseGrantRequest grant() { return LeaseGrantRequest.newBuilder().setTTL(ttlNanos / SECOND).build(); }
+  private LeaseGrantRequest grant() {
+    return LeaseGrantRequest.newBuilder().setTTL(ttlNanos / SECOND).build();
+  }
 
-  private long term() { return cluster.leader().flatMap(SimCluster::status).map(NodeStatus::term).orElse(0L); }
+  private long term() {
+    return cluster.leader().flatMap(SimCluster::status).map(NodeStatus::term).orElse(0L);
+  }
 
   private void checkExists(long lease) {
-    run.check(oracle.ledger().find(lease).isPresent(), "StallsDoNotCount", "lease %x has ended", lease);
+    run.check(
+        oracle.ledger().find(lease).isPresent(), "StallsDoNotCount", "lease %x has ended", lease);
   }
 
   private void awaitHealth() {
-    run.awaitNone(() -> cluster.leader().isPresent() && cluster.healthy().stream().allMatch(SimMember::isReady) ? Optional.empty() : Optional.of("a leader and ready members"));
+    run.awaitNone(
+        () ->
+            cluster.leader().isPresent() && cluster.healthy().stream().allMatch(SimMember::isReady)
+                ? Optional.empty()
+                : Optional.of("a leader and ready members"));
   }
 }

@@ -86,7 +86,8 @@ final class QuiescencePhase<S extends StateMachine<?>> {
       throw new PropertyViolation(
           "CallsTimeOut", "a local read of the quiescent " + node.id() + " doesn't time out");
     }
-    gate.complete(null); await(() -> node.raftNode().status().stall().isEmpty(), "a stall outlasts its cause");
+    gate.complete(null);
+    await(() -> node.raftNode().status().stall().isEmpty(), "a stall outlasts its cause");
   }
 
   private void restart(SimNode<S> node) {

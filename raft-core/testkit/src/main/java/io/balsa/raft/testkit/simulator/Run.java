@@ -95,7 +95,11 @@ final class Run<S extends StateMachine<?>> {
     awaitConvergence();
     makeAllVoters();
     finishApplication();
-    if (simulation.swarm().has(FaultKind.STALLED_PARTS) && random.nextInt(4) == 0) { new StalledLeaderPhase<>(simulation, this::probe).run(); awaitConvergence(); } if (simulation.swarm().priorities) {
+    if (simulation.swarm().has(FaultKind.STALLED_PARTS) && random.nextInt(4) == 0) {
+      new StalledLeaderPhase<>(simulation, this::probe).run();
+      awaitConvergence();
+    }
+    if (simulation.swarm().priorities) {
       awaitPreferredLeader();
     }
     if (simulation.swarm().quiesceAfterNanos > 0) {

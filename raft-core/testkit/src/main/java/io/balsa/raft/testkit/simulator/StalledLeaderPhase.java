@@ -1,11 +1,7 @@
 package io.balsa.raft.testkit.simulator;
 
-import io.balsa.raft.ReadMode;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
-import java.time.Duration;
-import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -35,12 +31,15 @@ final class StalledLeaderPhase<S extends StateMachine<?>> {
     long election = simulation.swarm().electionNanos;
     simulation.trace().note(leader.id().value(), "applies nothing until another voter leads");
     leader.process().stall("balsa-apply", (HAND_OVER_ELECTIONS + OBSERVED_ELECTIONS) * election);
-    BooleanSupplier isReplaced = () -> {
-      write.accept(leader);
-      return !leader.isLeader() && simulation.nodes().stream().anyMatch(SimNode::isLeader);
-    };
-    if (!simulation.await(isReplaced, HAND_OVER_ELECTIONS * election) || simulation.await(leader::isLeader, OBSERVED_ELECTIONS * election)) {
-      throw new PropertyViolation("StalledLeaderHandsOver", leader.id() + " applies nothing, but no other voter leads");
+    BooleanSupplier isReplaced =
+        () -> {
+          write.accept(leader);
+          return !leader.isLeader() && simulation.nodes().stream().anyMatch(SimNode::isLeader);
+        };
+    if (!simulation.await(isReplaced, HAND_OVER_ELECTIONS * election)
+        || simulation.await(leader::isLeader, OBSERVED_ELECTIONS * election)) {
+      throw new PropertyViolation(
+          "StalledLeaderHandsOver", leader.id() + " applies nothing, but no other voter leads");
     }
     leader.process().resume();
   }

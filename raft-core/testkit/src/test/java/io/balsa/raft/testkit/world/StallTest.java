@@ -1,0 +1,148 @@
+package io.balsa.raft.testkit.world;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.Stall;
+import io.balsa.raft.spi.Snapshot;
+
+/** Real hosts whose work hangs or takes long, in virtual time. */
+final class StallTest {
+  private static final List<NodeId> IDS = List.of(NodeId.of("a"), NodeId.of("b"), NodeId.of("c"));
+
+  private final World world = new World(1);
+  private final SimNetwork network =
+      new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI));
+  private final List<Member> members = new ArrayList<>();
+
+  /** A command takes 100 ms for each of its bytes. */
+  private final class Member implements StateMachine<Boolean> {
+    final SimProcess process;
+    final CompletableFuture<RaftNode<Boolean>> started = new CompletableFuture<>();
+
+    Member(NodeId id) {
+      process = world.newProcess(id.value());
+      process.spawn(
+          () ->
+              started.complete(
+                  RaftHost.builder(id)
+                      .runtime(process)
+                      .config(RaftConfig.builder().entryCacheBytesMax(1).build())
+                      .transport(new SimTransport(network, process, id))
+                      .logStore(new MemoryLogStore())
+                      .snapshotStore(new MemorySnapshotStore())
+                      .start()
+                      .openGroup(GroupId.DEFAULT, this, Membership.ofVoters(IDS))));
+    }
+
+    RaftNode<Boolean> node() {
+      return started.join();
+    }
+
+    void propose(int steps) {
+      process.spawn(
+          () -> {
+            var unused = node().propose(Bytes.wrap(new byte[steps]));
+          });
+    }
+
+    @Override
+    public Boolean apply(EntryId id, Bytes command) {
+      throw new AssertionError("the driver calls applyAll");
+    }
+
+    @Override
+    public void applyAll(List<Entry> commands, EntryId through, Results<Boolean> results) {
+      for (Entry command : commands) {
+        for (int step = 0; step < command.payload().size(); step++) {
+          block(Duration.ofMillis(100));
+          results.progress();
+        }
+        results.add(true);
+      }
+    }
+
+    @Override
+    public Snapshot capture() {
+      return sink -> block(Duration.ofHours(1));
+    }
+
+    @Override
+    public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+
+    private void block(Duration duration) {
+      var unused = process.await(new CompletableFuture<>(), duration);
+    }
+  }
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  @Test
+  void longCommandWithProgressIsNoStall() {
+    Member leader = start();
+    long term = leader.node().status().term();
+    leader.propose(100);
+    assertThat(
+            world.await(
+                () ->
+                    members.stream().anyMatch(member -> member.node().status().stall().isPresent()),
+                9 * World.SECOND))
+        .isFalse();
+    assertThat(leader.node().status().appliedIndex())
+        .isLessThan(leader.node().status().commitIndex());
+    assertThat(leader.node().status().term()).isEqualTo(term);
+  }
+
+  @Test
+  void leaderHandsOverIfACommandHangs() {
+    Member leader = start();
+    leader.process.stall("balsa-apply", World.FOREVER);
+    leader.propose(1);
+    assertReplaced(leader, Stall.Kind.APPLY, 3);
+  }
+
+  @Test
+  void leaderHandsOverIfASnapshotHangs() {
+    Member leader = start();
+    leader.process.spawn(
+        () -> {
+          var unused = leader.node().takeSnapshot();
+        });
+    assertReplaced(leader, Stall.Kind.SNAPSHOT, 23);
+  }
+
+  @Test
+  void leaderHandsOverIfItCannotReadItsLogForAFollower() {
+    Member leader = start();
+    Member follower = members.get((members.indexOf(leader) + 1) % members.size());
+    network.cut(List.of(new Link(leader.process.host(), follower.process.host())), World.SECOND);
+    leader.propose(1);
+    world.sleep(World.SECOND / 2);
+    leader.process.stall("balsa-read", World.FOREVER);
+    assertReplaced(leader, Stall.Kind.LOG_READ, 5);
+  }
+
+  private Member start() {
+    network.setCalm(true);
+    IDS.forEach(id -> members.add(new Member(id)));
+    world.sleep(5 * World.SECOND);
+    return leader();
+  }
+
+  private Member leader() {
+    return members.stream()
+        .filter(member -> member.node().status().isLeader())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void assertReplaced(Member stalled, Stall.Kind kind, int seconds) {
+    world.sleep(seconds * World.SECOND);
+    assertThat(stalled.node().status().stall().map(Stall::kind)).hasValue(kind);
+    assertThat(leader()).isNotSameAs(stalled);
+  }
+}
