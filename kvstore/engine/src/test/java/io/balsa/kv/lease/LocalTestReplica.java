@@ -53,6 +53,7 @@ public final class LocalTestReplica implements Replica {
     private final Gate applying = new Gate();
 
     private final List<Entry> unapplied = new ArrayList<>();
+    private volatile CompletableFuture<?> lastOutcome = CompletableFuture.completedFuture(null);
 
     void holdApply(boolean hold) {
       applying.close(hold);
@@ -63,6 +64,7 @@ public final class LocalTestReplica implements Replica {
       EntryId id = new EntryId(term, index.incrementAndGet());
       unapplied.add(Entry.command(id, command));
       CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
+      lastOutcome = outcome;
       applying.run(
           () -> {
             unapplied.remove(0);
@@ -159,7 +161,10 @@ public final class LocalTestReplica implements Replica {
     }
     CompletableFuture<Runnable> lost = nextLost.getAndSet(null);
     if (lost != null) {
-      lost.complete(() -> log.append(command));
+      lost.complete(
+          () -> {
+            var unused = log.append(command);
+          });
       return CompletableFuture.completedFuture(new Outcome.Unknown<>());
     }
     CompletableFuture<Outcome<KvResult>> outcome = new CompletableFuture<>();
@@ -173,7 +178,10 @@ public final class LocalTestReplica implements Replica {
   @Override
   public CompletableFuture<Long> readBarrier() {
     CompletableFuture<Long> passed = new CompletableFuture<>();
-    barriers.run(() -> log.applying.run(() -> passed.complete(log.index.get())));
+    barriers.run(
+        () -> {
+          var unused = log.lastOutcome.thenRun(() -> passed.complete(log.index.get()));
+        });
     return passed;
   }
 

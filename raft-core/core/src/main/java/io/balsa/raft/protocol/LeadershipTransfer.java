@@ -63,8 +63,10 @@ final class LeadershipTransfer {
   void onTimePassed() {
     maybeStepDown();
     if (state.role instanceof LeaderState leader) {
+      // A node whose log is stalled couldn't store its vote for the target.
+      boolean isStalled = state.isStalled() && !state.isStalledIn(Stall.Kind.LOG_WRITE);
       Optional<NodeId> target =
-          state.isRestoring() || state.isStalled()
+          state.isRestoring() || isStalled
               ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
               : priorityTransfer.takeDue(leader);
       target.ifPresent(voter -> onTransferLeadership(leader, voter));

@@ -2,10 +2,28 @@ package io.balsa.raft.testkit.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.Stall;
 import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 
 /** Real hosts whose work hangs or takes long, in virtual time. */
 final class StallTest {
@@ -28,7 +46,8 @@ final class StallTest {
               started.complete(
                   RaftHost.builder(id)
                       .runtime(process)
-                      .config(RaftConfig.builder().entryCacheBytesMax(1).build())
+                      .config(
+                          RaftConfig.builder().commandBytesMax(100).entryCacheBytesMax(100).build())
                       .transport(new SimTransport(network, process, id))
                       .logStore(new MemoryLogStore())
                       .snapshotStore(new MemorySnapshotStore())
@@ -112,7 +131,9 @@ final class StallTest {
         () -> {
           var unused = leader.node().takeSnapshot();
         });
-    assertReplaced(leader, Stall.Kind.SNAPSHOT, 23);
+    world.sleep(21 * World.SECOND);
+    leader.propose(1); // Wakes the quiescent group.
+    assertReplaced(leader, Stall.Kind.SNAPSHOT, 2);
   }
 
   @Test
@@ -120,7 +141,9 @@ final class StallTest {
     Member leader = start();
     Member follower = members.get((members.indexOf(leader) + 1) % members.size());
     network.cut(List.of(new Link(leader.process.host(), follower.process.host())), World.SECOND);
-    leader.propose(1);
+    for (int i = 0; i < 20; i++) {
+      leader.propose(0);
+    }
     world.sleep(World.SECOND / 2);
     leader.process.stall("balsa-read", World.FOREVER);
     assertReplaced(leader, Stall.Kind.LOG_READ, 5);
