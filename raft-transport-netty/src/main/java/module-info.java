@@ -15,7 +15,6 @@ module io.balsa.raft.transport.netty {
   requires io.netty.transport;
   requires io.netty.transport.classes.epoll;
   requires io.netty.transport.unix.common;
-  requires java.naming;
   requires org.slf4j;
   requires static com.google.errorprone.annotations;
   requires static org.jspecify;

@@ -2,17 +2,16 @@ package io.balsa.raft.transport.netty.tls;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import javax.naming.InvalidNameException;
-import javax.naming.NamingException;
-import javax.naming.directory.Attribute;
-import javax.naming.ldap.LdapName;
-import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the names for which a certificate is valid. */
@@ -21,24 +20,41 @@ public final class CertificateNames {
   private static final int IP_ADDRESS = 7;
   private static final int DESCRIPTION_MAX = 200;
 
+  /** The object identifier 2.5.4.3. */
+  private static final Der COMMON_NAME = Der.parse(new byte[] {6, 3, 0x55, 4, 3});
+
   private CertificateNames() {}
 
   /** Returns the subject's common name (CN), or the last one if there are several, as Go and etcd do. */
   public static Optional<String> commonName(X509Certificate certificate) {
-    Optional<String> name = Optional.empty();
     try {
-      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-        @Nullable Attribute commonName = part.toAttributes().get("CN");
-        if (commonName != null && commonName.get() instanceof String text) {
-          name = Optional.of(text);
-        }
-      }
-    } catch (InvalidNameException e) {
+      return ParsedCertificate.subjectOf(certificate).children().stream()
+          .flatMap(part -> part.children().stream())
+          .filter(attribute -> attribute.child(0).equals(COMMON_NAME))
+          .reduce((earlier, later) -> later)
+          .flatMap(attribute -> text(attribute.child(1)));
+    } catch (CertificateException | IllegalArgumentException malformed) {
       return Optional.empty();
-    } catch (NamingException e) {
-      throw new IllegalStateException("can't read the common name of a certificate", e);
     }
-    return name;
+  }
+
+  /** Decodes a string; empty if it is malformed, so that different names never yield the same replacement characters. */
+  private static Optional<String> text(Der string) {
+    Charset charset =
+        switch (string.tag()) {
+          case 0x0c -> StandardCharsets.UTF_8;
+          case 0x12, 0x13, 0x16 -> StandardCharsets.US_ASCII; // numeric, printable, IA5
+          case 0x14 -> StandardCharsets.ISO_8859_1; // T61
+          case 0x1e -> StandardCharsets.UTF_16BE; // BMP
+          default -> null;
+        };
+    try {
+      return charset == null
+          ? Optional.empty()
+          : Optional.of(charset.newDecoder().decode(string.content().asByteBuffer()).toString());
+    } catch (CharacterCodingException e) {
+      return Optional.empty();
+    }
   }
 
   /**

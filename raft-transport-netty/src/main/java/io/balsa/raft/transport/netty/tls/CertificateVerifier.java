@@ -4,10 +4,10 @@ import io.balsa.raft.transport.netty.tls.PathRules.Role;
 import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.net.Socket;
 import java.security.cert.CertificateException;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies the certificates of other hosts: their dates, their issuer, revocation, and the names that the settings
- * require. Each refusal has a message for operators. Immutable and thread-safe.
+ * require. Each refusal has a message for operators. Thread-safe.
  */
 final class CertificateVerifier extends X509ExtendedTrustManager
     implements ResumableX509ExtendedTrustManager {
   private final TlsSettings settings;
   private final List<ParsedCertificate> authorities;
-  private final List<X509CRL> revocationLists;
+  private final Optional<RevocationList> revoked;
 
   CertificateVerifier(
-      TlsSettings settings, List<ParsedCertificate> authorities, List<X509CRL> revocationLists) {
+      TlsSettings settings, List<ParsedCertificate> authorities, Optional<RevocationList> revoked) {
     this.settings = settings;
     this.authorities = authorities;
-    this.revocationLists = revocationLists;
+    this.revoked = revoked;
   }
 
   /** A certificate may have expired since the session began. */
@@ -144,10 +144,8 @@ final class CertificateVerifier extends X509ExtendedTrustManager
 
   private void checkRevocation(List<X509Certificate> chain) throws CertificateException {
     for (X509Certificate certificate : chain) {
-      for (X509CRL list : revocationLists) {
-        if (list.isRevoked(certificate)) {
-          throw Refusal.REVOKED.of(certificate, "was revoked");
-        }
+      if (revoked.isPresent()) {
+        revoked.get().check(certificate);
       }
     }
   }

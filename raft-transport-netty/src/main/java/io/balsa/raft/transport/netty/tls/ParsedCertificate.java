@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
@@ -19,7 +18,7 @@ import javax.security.auth.x500.X500Principal;
 
 /**
  * A certificate whose subject and issuer may be empty. Go accepts such certificates, but the JDK's parser doesn't, so it
- * receives a copy with a placeholder for each empty name. Immutable.
+ * receives a copy with a placeholder for each empty name. Such a certificate is valid only if it is trusted directly. Immutable.
  *
  * @param fields the certificate or, if {@code hasPlaceholder}, the copy, whose signature is invalid
  */
@@ -38,8 +37,7 @@ record ParsedCertificate(
     try {
       Der original = Der.parse(encoded);
       Der signed = original.child(0);
-      // RFC 5280 §4.1: optional version, serial number, algorithm, issuer, validity, subject.
-      int issuerAt = signed.child(0).tag() == Der.FIRST_OPTION ? 3 : 2;
+      int issuerAt = issuerIndex(signed);
       int subjectAt = issuerAt + 2;
       Der issuer = signed.child(issuerAt);
       Der subject = signed.child(subjectAt);
@@ -61,6 +59,17 @@ record ParsedCertificate(
     }
   }
 
+  /** RFC 5280 §4.1: optional version, serial number, algorithm, issuer, validity, subject. */
+  private static int issuerIndex(Der signed) {
+    return signed.child(0).tag() == Der.FIRST_OPTION ? 3 : 2;
+  }
+
+  /** Returns the subject as it was signed. The JDK's names reorder their attributes. */
+  static Der subjectOf(X509Certificate certificate) throws CertificateException {
+    Der signed = Der.parse(certificate.getTBSCertificate());
+    return signed.child(issuerIndex(signed) + 2);
+  }
+
   private static X509Certificate readFields(byte[] encoded) throws CertificateException {
     return (X509Certificate)
         CertificateFactory.getInstance("X.509")
@@ -79,17 +88,8 @@ record ParsedCertificate(
 
   boolean isSignedBy(PublicKey key) {
     try {
-      if (!hasPlaceholder) {
-        fields.verify(key); // The JDK caches the result for the next handshake.
-        return true;
-      }
-      Signature signature = Signature.getInstance(fields.getSigAlgName());
-      if (fields.getSigAlgName().equals(PSS)) {
-        signature.setParameter(pssParameters());
-      }
-      signature.initVerify(key);
-      signature.update(original.child(0).encoded());
-      return signature.verify(fields.getSignature());
+      fields.verify(key); // The JDK caches the result for the validation and the next handshake.
+      return true;
     } catch (GeneralSecurityException e) {
       return false;
     }

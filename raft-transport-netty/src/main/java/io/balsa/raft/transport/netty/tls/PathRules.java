@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The rules for a certification path (RFC 5280 §6), as Go applies them. Unlike in the JDK, they also hold for the trusted
- * CA, and the key usage of the host's certificate is ignored (decision 57).
+ * Validates a certification path with the JDK (RFC 5280 §6). The other rules only add refusals: they are Go's, and unlike
+ * the JDK's they also hold for the trusted CA (decision 57). They run first, because their messages name the remedy.
  */
 record PathRules(Role role, Instant now) {
   private static final String KEY_USAGE = "2.5.29.15";
@@ -60,7 +60,9 @@ record PathRules(Role role, Instant now) {
         throw unverifiable(certificate, e);
       }
     }
-    checkPolicies(path.subList(0, path.size() - 1), path.get(path.size() - 1));
+    if (path.size() > 1) { // Otherwise, the host's certificate itself is trusted.
+      validate(path.subList(0, path.size() - 1), path.get(path.size() - 1));
+    }
   }
 
   private void checkDates(X509Certificate certificate) throws CertificateException {
@@ -147,17 +149,9 @@ record PathRules(Role role, Instant now) {
     }
   }
 
-  /** Policies matter only in the rare paths that constrain or map them. The JDK evaluates those. */
-  private void checkPolicies(List<ParsedCertificate> issued, ParsedCertificate trusted)
+  private void validate(List<ParsedCertificate> issued, ParsedCertificate trusted)
       throws CertificateException {
     List<X509Certificate> path = issued.stream().map(ParsedCertificate::fields).toList();
-    if (path.stream()
-        .allMatch(
-            each ->
-                each.getExtensionValue(POLICY_CONSTRAINTS) == null
-                    && each.getExtensionValue(POLICY_MAPPINGS) == null)) {
-      return;
-    }
     try {
       PKIXParameters parameters =
           new PKIXParameters(Set.of(new TrustAnchor(trusted.fields(), null)));
@@ -166,7 +160,7 @@ record PathRules(Role role, Instant now) {
       parameters.setDate(Date.from(now));
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
-    } catch (GeneralSecurityException e) {
+    } catch (GeneralSecurityException | RuntimeException e) {
       throw unverifiable(issued.get(0), e);
     }
   }

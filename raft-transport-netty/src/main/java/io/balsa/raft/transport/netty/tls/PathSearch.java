@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A depth-first search for a valid path from a host's certificate to a trusted one. There can be several paths, for
- * example to an expired CA and to its renewal.
+ * example to an expired CA and to its renewal. The search only proposes paths; {@link PathRules} decides.
  */
 final class PathSearch {
   /** Limits the work that an unauthenticated host can cause. */
@@ -61,6 +61,7 @@ final class PathSearch {
         && !path.contains(issuer)
         && ++signatureChecks <= SIGNATURE_CHECKS_MAX
         && hasSupportedKey(issuer)
+        && hasNames(certificate)
         && certificate.isSignedBy(issuer.fields().getPublicKey());
   }
 
@@ -71,6 +72,16 @@ final class PathSearch {
       refusal = Refusal.REJECTED.of(issuer.fields(), Algorithms.UNSUPPORTED_KEY);
     }
     return isSupported;
+  }
+
+  private boolean hasNames(ParsedCertificate certificate) {
+    if (certificate.hasPlaceholder()) {
+      refusal =
+          Refusal.REJECTED.of(
+              certificate.fields(),
+              "has an empty subject or issuer; issue it and its CA with a common name, or add it to the trusted CAs");
+    }
+    return !certificate.hasPlaceholder();
   }
 
   private boolean isPathValid() {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * changed, new connections use new contexts; existing connections aren't affected.
  *
  * <p>If a changed file is invalid, or the certificate doesn't belong to the key, the previous contexts remain in use
- * and a warning is logged. Thread-safe. The files are read on the calling thread.
+ * and a warning is logged. The revocation list is reloaded independently. Thread-safe. The files are read on the calling thread.
  */
 public final class ReloadingTls implements TlsContexts {
   private static final Logger log = LoggerFactory.getLogger(ReloadingTls.class);
@@ -35,6 +35,7 @@ public final class ReloadingTls implements TlsContexts {
   private static final long REPLACEMENT_NANOS = 200_000_000;
 
   private final TlsSettings settings;
+  private final Optional<RevocationList> revoked;
 
   /** Held by the thread that reads the files. Other threads continue with the current contexts. */
   private final ReentrantLock reading = new ReentrantLock();
@@ -79,6 +80,9 @@ public final class ReloadingTls implements TlsContexts {
 
   private ReloadingTls(TlsSettings settings) {
     this.settings = settings;
+    this.revoked =
+        settings.revocationList.map(
+            path -> duringReplacement(() -> new RevocationList(path, settings.reloadInterval)));
     this.current = loadFirst();
     checkExpiry();
   }
@@ -157,13 +161,13 @@ public final class ReloadingTls implements TlsContexts {
    * later changes can fall back to earlier contexts.
    */
   private Contexts loadFirst() {
-    Map<Path, Bytes> files = readDuringReplacement();
+    Map<Path, Bytes> files = duringReplacement(this::read);
     while (true) {
       try {
         return load(files);
       } catch (InvalidConfigException e) {
         LockSupport.parkNanos(REPLACEMENT_NANOS);
-        Map<Path, Bytes> changed = readDuringReplacement();
+        Map<Path, Bytes> changed = duringReplacement(this::read);
         if (changed.equals(files)) {
           throw e;
         }
@@ -173,17 +177,17 @@ public final class ReloadingTls implements TlsContexts {
   }
 
   /** Tries twice, because some tools delete a file before they write its successor. */
-  private Map<Path, Bytes> readDuringReplacement() {
+  private static <T> T duringReplacement(Supplier<T> read) {
     try {
-      return read();
+      return read.get();
     } catch (InvalidConfigException e) {
       LockSupport.parkNanos(REPLACEMENT_NANOS);
-      return read();
+      return read.get();
     }
   }
 
   private Contexts load(Map<Path, Bytes> files) {
-    TlsContextFactory factory = new TlsContextFactory(settings, files);
+    TlsContextFactory factory = new TlsContextFactory(settings, files, revoked);
     factory.checkFiles();
     Optional<Identity> server = settings.serverKey.map(factory::identity);
     Optional<Identity> client =

@@ -20,7 +20,6 @@ import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAKey;
@@ -45,11 +44,14 @@ final class TlsContextFactory {
 
   private final TlsSettings settings;
   private final Map<Path, Bytes> files;
+  private final Optional<RevocationList> revoked;
   private final Map<Path, List<ParsedCertificate>> parsed = new ConcurrentHashMap<>();
 
-  TlsContextFactory(TlsSettings settings, Map<Path, Bytes> files) {
+  TlsContextFactory(
+      TlsSettings settings, Map<Path, Bytes> files, Optional<RevocationList> revoked) {
     this.settings = settings;
     this.files = files;
+    this.revoked = revoked;
   }
 
   /** Returns the TLS implementation. The first call loads the native library, which can take a tenth of a second. */
@@ -107,7 +109,7 @@ final class TlsContextFactory {
     return parsed.computeIfAbsent(path, unused -> file(path).certificates());
   }
 
-  /** Parses the certificates and revocation lists, so that errors are found before a connection needs the files. */
+  /** Parses the certificates, so that errors are found before a connection needs the files. */
   void checkFiles() {
     settings.trustedAuthorities.ifPresent(this::certificates);
     Optional<Path> nameless = fileWithEmptyName();
@@ -118,7 +120,6 @@ final class TlsContextFactory {
               + " BoringSSL, a key for RSA, P-256 or P-384, and the key usage digitalSignature;"
               + " issue the certificate and its CA with a common name");
     }
-    settings.revocationList.ifPresent(path -> file(path).revocationLists());
   }
 
   /** Returns the certificate and key that the files contain, after checking that they belong together. */
@@ -255,15 +256,13 @@ final class TlsContextFactory {
   }
 
   private CertificateVerifier verifier() {
-    List<X509CRL> revocationLists =
-        settings.revocationList.map(path -> file(path).revocationLists()).orElse(List.of());
     return new CertificateVerifier(
         settings,
         settings
             .trustedAuthorities
             .map(this::certificates)
             .orElseGet(TlsContextFactory::runtimeAuthorities),
-        revocationLists);
+        revoked);
   }
 
   private static List<ParsedCertificate> runtimeAuthorities() {

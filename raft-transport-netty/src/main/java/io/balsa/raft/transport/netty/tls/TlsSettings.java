@@ -68,7 +68,6 @@ public final class TlsSettings {
         .flatMap(key -> Stream.of(key.certificateChain, key.privateKey))
         .forEach(files::add);
     trustedAuthorities.ifPresent(files::add);
-    revocationList.ifPresent(files::add);
     return files;
   }
 
@@ -122,8 +121,9 @@ public final class TlsSettings {
     }
 
     /**
-     * Sets a file with certificate revocation lists, in PEM or DER format. A certificate is refused if its issuer's
-     * list contains it. A list remains in force after its {@code nextUpdate} date.
+     * Sets a file with certificate revocation lists, in PEM or DER format. A certificate is refused if any list
+     * contains its serial number, whatever the issuer. A list remains in force after its {@code nextUpdate} date. While the
+     * file is missing or invalid, all certificates are refused.
      */
     public Builder revocationList(Path lists) {
       revocationList = lists;

@@ -18,6 +18,7 @@ import org.bouncycastle.asn1.DERNull;
 import org.bouncycastle.asn1.DERSequence;
 import org.bouncycastle.asn1.DERTaggedObject;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.DistributionPoint;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
@@ -63,9 +64,9 @@ final class CertificateMatrixTest {
         "chain extra",
         "pinned",
         "self-signed pinned no-subject",
-        "no-subject",
-        "ca-no-subject",
-        "ca-no-subject ca-pss",
+        "no-subject critical-names",
+        "ca-no-subject pinned",
+        "chain middle-permit=example.com",
         "ca-expired ca-renewed",
         "permit=.example.com",
         "permit=127.0.0.0/8",
@@ -105,7 +106,11 @@ final class CertificateMatrixTest {
     "chain permit=10.0.0.0/8, outside the name constraints",
     "exclude=EXAMPLE.com, outside the name constraints",
     "other-ca, among the trusted CAs",
-    "ca-no-subject other-ca, among the trusted CAs"
+    "ca-no-subject other-ca, has an empty subject or issuer",
+    // etcd accepts these, but the JDK doesn't.
+    "no-subject, has an empty subject or issuer",
+    "ca-no-subject, has an empty subject or issuer",
+    "critical-crl-location, is refused"
   })
   void clientsAndServersAreRefused(String deviations, String reason) throws Exception {
     TlsSettings.Builder settings = settings(deviations);
@@ -198,8 +203,14 @@ final class CertificateMatrixTest {
       case "critical" -> target.with(new ASN1ObjectIdentifier("1.2.3"), DERNull.INSTANCE);
       case "policy" ->
           target.with(Extension.policyConstraints, new PolicyConstraints(BigInteger.ZERO, null));
-      case "permit" -> constrainNames(0, value);
-      case "exclude" -> constrainNames(1, value);
+      case "permit" -> constrainNames(target == own ? root : target, 0, value);
+      case "exclude" -> constrainNames(root, 1, value);
+      case "critical-names" -> own.hasCriticalNames = true;
+      case "critical-crl-location" ->
+          own.with(
+              Extension.cRLDistributionPoints,
+              new DERSequence(
+                  new DistributionPoint(null, null, new GeneralNames(name("example.com")))));
       case "pinned" -> isPinned = true;
       case "self-signed" -> own.issuer = own;
       case "other-ca" -> target.issuer = authority(root.name);
@@ -216,9 +227,10 @@ final class CertificateMatrixTest {
     certificate.with(Extension.extendedKeyUsage, new ExtendedKeyUsage(usage));
   }
 
-  private void constrainNames(int tag, String tree) {
+  private static void constrainNames(DraftCertificate authority, int tag, String tree) {
     DERSequence trees = new DERSequence(new GeneralSubtree(name(tree)));
-    root.with(Extension.nameConstraints, new DERSequence(new DERTaggedObject(false, tag, trees)));
+    authority.with(
+        Extension.nameConstraints, new DERSequence(new DERTaggedObject(false, tag, trees)));
   }
 
   private static GeneralName name(String text) {

@@ -41,6 +41,9 @@ final class CertificateNamesTest {
   @Test
   void lastCommonNameCounts() throws Exception {
     assertThat(CertificateNames.commonName(certificate("CN=b,OU=x,CN=a"))).contains("b");
+    assertThat(CertificateNames.commonName(certificate("CN=member+CN=visitor")))
+        .contains("visitor");
+    assertThat(CertificateNames.commonName(certificate("CN=Zoë"))).contains("Zoë");
     assertThat(CertificateNames.commonName(certificate("O=none"))).isEmpty();
   }
 

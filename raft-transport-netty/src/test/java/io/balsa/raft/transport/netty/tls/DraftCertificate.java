@@ -37,6 +37,7 @@ final class DraftCertificate {
   String signature = "SHA256withECDSA";
 
   DraftCertificate issuer = this;
+  boolean hasCriticalNames;
   int serial = 1;
   int firstDay = -9;
   int lastDay = 9;
@@ -98,7 +99,8 @@ final class DraftCertificate {
     if (!extensions.isEmpty()) {
       ExtensionsGenerator all = new ExtensionsGenerator();
       for (var extension : extensions.entrySet()) {
-        boolean isCritical = !extension.getKey().equals(Extension.subjectAlternativeName);
+        boolean isCritical =
+            hasCriticalNames || !extension.getKey().equals(Extension.subjectAlternativeName);
         all.addExtension(extension.getKey(), isCritical, extension.getValue());
       }
       fields.add(new DERTaggedObject(3, all.generate()));

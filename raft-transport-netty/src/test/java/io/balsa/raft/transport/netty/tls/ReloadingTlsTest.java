@@ -23,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.bouncycastle.asn1.DERBitString;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.sec.ECPrivateKey;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class ReloadingTlsTest {
@@ -112,6 +114,27 @@ final class ReloadingTlsTest {
         server,
         TlsSettings.builder().trustedAuthorities(authority.file()).provider(provider),
         "has no certificate from the CAs that this host trusts");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JDK, TLS_1_2", "JDK, TLS_1_3", "OPENSSL, TLS_1_2", "OPENSSL, TLS_1_3"})
+  void revocationListIsReloadedOnItsOwnAndHoldsForResumedSessions(
+      SslProvider provider, TlsVersion version) throws Exception {
+    Issued other = authority.issue("n2");
+    Path list = authority.revoke();
+    ReloadingTls server = load(authority.settings(own).provider(provider).revocationList(list));
+    ReloadingTls client =
+        load(authority.settings(other).provider(provider).versions(version, version));
+    Supplier<String> refusal =
+        () -> new TlsHandshake(client, server, "n1").serverFailure().orElse("");
+    Files.delete(own.key());
+    Files.delete(list);
+    assertThat(refusal.get()).contains("can't be checked for revocation");
+    authority.revoke();
+    assertThat(refusal.get()).isEmpty();
+    assertThat(refusal.get()).isEmpty();
+    new TestAuthority(directory, "other-issuer").revoke(other.bundle().getCertificate());
+    assertThat(refusal.get()).contains("was revoked");
   }
 
   @Test
