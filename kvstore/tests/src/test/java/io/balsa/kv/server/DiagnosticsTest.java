@@ -13,8 +13,6 @@ import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -27,6 +25,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.concurrent.CopyOnWriteArrayList;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -113,11 +113,25 @@ final class DiagnosticsTest {
   }
 
   @Test
-  void recordingIsFlightRecorderFile() throws Exception {
+  void recordingHasSamplesButNoSecrets() throws Exception {
     HttpResponse<byte[]> recording = page("/debug/jfr?seconds=1");
     assertThat(recording.statusCode()).isEqualTo(200);
-    try (DataInputStream file = new DataInputStream(new ByteArrayInputStream(recording.body()))) {
-      assertThat(file.readNBytes(4)).isEqualTo("FLR\0".getBytes(StandardCharsets.US_ASCII));
+    assertThat(
+            RecordingFile.readAllEvents(Files.write(dir.resolve("profile.jfr"), recording.body()))
+                .stream()
+                .map(event -> event.getEventType().getName())
+                .distinct())
+        .contains("jdk.NativeMethodSample")
+        .doesNotContain(
+            "jdk.InitialEnvironmentVariable",
+            "jdk.InitialSystemProperty",
+            "jdk.JVMInformation",
+            "jdk.SystemProcess",
+            "jdk.StringFlag");
+    try (Recording other = new Recording()) {
+      other.start();
+      assertThat(new String(page("/debug/jfr?seconds=1").body(), StandardCharsets.UTF_8))
+          .startsWith("can't record");
     }
     assertThat(page("/debug/jfr?seconds=0").statusCode()).isEqualTo(400);
   }

@@ -13,9 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import jdk.jfr.Configuration;
 import jdk.jfr.FlightRecorder;
-import jdk.jfr.Recording;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +27,6 @@ final class FlightRecorderPage implements HttpHandler {
 
   private static final int SECONDS_DEFAULT = 30;
   private static final int SECONDS_MAX = 600;
-  private static final long RECORDING_BYTES_MAX = 256 << 20;
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final Executor threads;
@@ -70,11 +67,9 @@ final class FlightRecorderPage implements HttpHandler {
   }
 
   private void record(HttpExchange exchange, int seconds) {
-    Recording recording;
+    Profile recording;
     try {
-      recording = new Recording(Configuration.getConfiguration("profile"));
-      recording.setMaxSize(RECORDING_BYTES_MAX);
-      recording.start();
+      recording = Profile.start();
     } catch (IOException | ParseException | RuntimeException e) {
       fail(exchange, e);
       return;
@@ -93,13 +88,9 @@ final class FlightRecorderPage implements HttpHandler {
                 });
   }
 
-  private void send(HttpExchange exchange, Recording recording) {
+  private void send(HttpExchange exchange, Profile recording) {
     try {
-      recording.stop();
-      @Nullable InputStream file = recording.getStream(null, null);
-      if (file == null) {
-        throw new IOException("the recording is empty");
-      }
+      InputStream file = recording.stop();
       exchange.beginStream(HttpResponseStatus.OK, "application/octet-stream");
       sendNext(exchange, recording, file);
     } catch (IOException | RuntimeException e) {
@@ -109,7 +100,7 @@ final class FlightRecorderPage implements HttpHandler {
   }
 
   /** Sends the next chunk of the file. Continues when the socket has accepted the chunk. */
-  private void sendNext(HttpExchange exchange, Recording recording, InputStream file) {
+  private void sendNext(HttpExchange exchange, Profile recording, InputStream file) {
     byte[] chunk;
     try {
       chunk = file.readNBytes(CHUNK_BYTES);
@@ -133,7 +124,7 @@ final class FlightRecorderPage implements HttpHandler {
                 });
   }
 
-  private void finish(Recording recording, @Nullable InputStream file) {
+  private void finish(Profile recording, @Nullable InputStream file) {
     try (recording) {
       if (file != null) {
         file.close();
