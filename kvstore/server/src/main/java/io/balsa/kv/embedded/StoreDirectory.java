@@ -3,6 +3,7 @@ package io.balsa.kv.embedded;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.LoopbackPorts;
 import io.balsa.kv.state.store.FileTree;
+import io.balsa.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class StoreDirectory implements AutoCloseable {
   static StoreDirectory open(Optional<Path> given) {
     try {
       return given.isPresent()
-          ? new StoreDirectory(Files.createDirectories(given.get()), false)
+          ? new StoreDirectory(PrivateFiles.createDirectories(given.get()), false)
           : new StoreDirectory(Files.createTempDirectory("balsa-store-"), true);
     } catch (IOException e) {
       throw new StartupException("can't create the directory of the embedded store: " + e, e);

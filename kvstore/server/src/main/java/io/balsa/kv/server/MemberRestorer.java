@@ -224,7 +224,7 @@ public final class MemberRestorer {
         if (staging.startsWith(target)) {
           Path files = DataDirectory.filesIn(target);
           if (!disk.exists(files.resolveSibling(""))) {
-            disk.createPrivateDirectory(files.resolveSibling(""));
+            disk.createDirectories(files.resolveSibling(""));
           }
           new EtcdFiles(disk, target, config.storage().walDir()).markRestored();
           publish(disk, DataDirectory.filesIn(staging), files);

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -195,7 +197,10 @@ final class FileSet implements Snapshot {
     CRC32C crc = new CRC32C();
     crc.update(part.header());
     byte[] buffer = new byte[READ_BYTES_MAX];
-    try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
+    try (OutputStream out =
+        Channels.newOutputStream(
+            PrivateFiles.open(
+                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)))) {
       for (long left = part.size(); left > 0; ) {
         int count = source.read(buffer, 0, (int) Math.min(left, buffer.length));
         check(count >= 0, "a file is truncated");

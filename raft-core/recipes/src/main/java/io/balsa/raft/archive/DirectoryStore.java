@@ -22,9 +22,6 @@ record DirectoryStore(Disk disk, Path root) implements ObjectStore {
   @Override
   public void put(String name, Bytes content) throws IOException {
     Path directory = root.resolve(name.substring(0, name.lastIndexOf('/') + 1));
-    if (!disk.exists(root)) {
-      disk.createPrivateDirectory(root);
-    }
     if (!disk.exists(directory)) {
       disk.createDirectories(directory);
     }

@@ -15,10 +15,12 @@ import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.PrivateFiles;
 import io.balsa.raft.storage.rocksdb.layout.EntryCodec;
 import io.balsa.raft.storage.rocksdb.layout.KeyLayout;
 import io.balsa.raft.storage.rocksdb.layout.KeyLayout.Kind;
 import io.balsa.raft.storage.rocksdb.layout.RowCodec;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -73,6 +75,11 @@ public final class RocksLogStore implements LogStore {
   public static RocksLogStore with(RocksLogConfig config) {
     Disk disk = Disk.ofSystem(); // RocksDB always uses the real file system
     LogDirectory directory = new LogDirectory(disk, config.directory());
+    try {
+      PrivateFiles.restrict(config.directory());
+    } catch (IOException e) {
+      throw new StorageException("can't open the log: " + e.getMessage(), e);
+    }
     boolean create = directory.isNew();
     LogDatabase database = LogDatabase.open(config, create);
     try {

@@ -1,6 +1,7 @@
 package io.balsa.kv.maintenance.snapshot;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.spi.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -8,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Set;
@@ -28,20 +28,9 @@ public final class SnapshotDownload implements AutoCloseable {
   private SnapshotDownload(Path file) throws IOException {
     this.file = file;
     this.part = file.resolveSibling(file.getFileName() + ".part");
-    this.out = createPrivately(part);
-  }
-
-  /** Creates a file that only its owner can read, because snapshots contain password hashes. */
-  private static FileChannel createPrivately(Path part) throws IOException {
     Files.deleteIfExists(part);
-    Set<StandardOpenOption> options =
-        Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-    return part.getFileSystem().supportedFileAttributeViews().contains("posix")
-        ? FileChannel.open(
-            part,
-            options,
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
-        : FileChannel.open(part, options);
+    this.out =
+        PrivateFiles.open(part, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
   }
 
   public static SnapshotDownload to(Path file) throws IOException {

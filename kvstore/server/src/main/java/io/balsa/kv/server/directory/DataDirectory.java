@@ -65,16 +65,12 @@ public final class DataDirectory implements AutoCloseable {
       Disk disk, Path dir, MemberIdentity self, Optional<Path> walDir) {
     LogLocation logLocation = LogLocation.of(disk, filesIn(dir), walDir);
     try {
-      boolean isNew = !disk.exists(dir);
       if (verifyIdentity(disk, dir, self).isEmpty() && disk.exists(filesIn(dir))) {
         rejectOwnerlessFiles(disk, filesIn(dir));
       }
       logLocation.verify();
-      if (isNew) {
-        disk.createPrivateDirectory(dir);
-      }
       if (!logLocation.isDefault() && !disk.exists(logLocation.path())) {
-        disk.createPrivateDirectory(logLocation.path());
+        disk.createDirectories(logLocation.path());
       }
     } catch (IOException e) {
       throw unusable(dir, e);

@@ -2,14 +2,12 @@ package io.balsa.kv.server.tls;
 
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.server.config.TlsFlags.KeyFiles;
-import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -33,6 +31,7 @@ import org.slf4j.LoggerFactory;
 final class SelfSignedCertificate {
   private static final Logger log = LoggerFactory.getLogger(SelfSignedCertificate.class);
   private static final int DAYS_PER_YEAR = 365;
+  private static final String KEY = "key.pem";
   private static final String CERTIFICATE = "cert.pem";
   private static final Set<String> LOCAL = Set.of("localhost", "127.0.0.1", "::1");
 
@@ -45,14 +44,14 @@ final class SelfSignedCertificate {
    * @throws StartupException if the certificate can't be generated
    */
   static KeyFiles in(Path dir, Collection<String> hosts, int years) {
-    KeyFiles files = new KeyFiles(dir.resolve(CERTIFICATE), dir.resolve("key.pem"));
+    KeyFiles files = new KeyFiles(dir.resolve(CERTIFICATE), dir.resolve(KEY));
     try {
       if (Files.exists(files.key()) && isValid(files.certificate())) {
         return files;
       }
       Disk.ofSystem().createDirectories(dir);
       KeyPair keys = generateKeys();
-      write(certificate(keys, hosts, years), keys.getPrivate(), dir, files.key());
+      write(certificate(keys, hosts, years), keys.getPrivate(), dir);
       log.warn(
           "generated the self-signed certificate {}, valid for {} years: connections are encrypted,"
               + " but clients can't verify this member unless they trust this file",
@@ -94,17 +93,15 @@ final class SelfSignedCertificate {
     return CertificateEncoder.encode(keys, names, now, now.plus(validity));
   }
 
-  private static void write(byte[] certificate, PrivateKey privateKey, Path dir, Path key)
+  private static void write(byte[] certificate, PrivateKey privateKey, Path dir)
       throws IOException {
     // The certificate is written last: if it exists after a crash, the key is complete.
     Files.deleteIfExists(dir.resolve(CERTIFICATE));
-    Files.deleteIfExists(key);
-    if (key.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createFile(
-          key, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-    }
-    Files.writeString(key, pem("PRIVATE KEY", privateKey.getEncoded()));
-    FileTree.force(key);
+    Disk.ofSystem()
+        .replace(
+            dir,
+            KEY,
+            pem("PRIVATE KEY", privateKey.getEncoded()).getBytes(StandardCharsets.US_ASCII));
     Disk.ofSystem()
         .replace(
             dir, CERTIFICATE, pem("CERTIFICATE", certificate).getBytes(StandardCharsets.US_ASCII));

@@ -30,7 +30,7 @@ public interface Disk {
     TRUNCATE
   }
 
-  /** Returns the file system of this machine. */
+  /** Returns the file system of this machine. It creates files and directories for their owner alone. */
   static Disk ofSystem() {
     return new SystemDisk(true);
   }
@@ -63,11 +63,6 @@ public interface Disk {
 
   /** Creates the directory and its parents. Their names are durable on return, even if they already existed. */
   void createDirectories(Path directory) throws IOException;
-
-  /** Like {@link #createDirectories}, for a new directory that only its owner may access, where permissions exist. */
-  default void createPrivateDirectory(Path directory) throws IOException {
-    createDirectories(directory);
-  }
 
   /** Renames a file atomically, replacing any file with the new name. */
   void rename(Path from, Path to) throws IOException;

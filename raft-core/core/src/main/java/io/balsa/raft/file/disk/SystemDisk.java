@@ -1,5 +1,6 @@
 package io.balsa.raft.file.disk;
 
+import io.balsa.raft.spi.PrivateFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ record SystemDisk(boolean flushes) implements Disk {
                   StandardOpenOption.CREATE,
                   StandardOpenOption.TRUNCATE_EXISTING);
         };
-    return new SystemFile(FileChannel.open(file, options), flushes);
+    return new SystemFile(PrivateFiles.open(file, options), flushes);
   }
 
   private record SystemFile(FileChannel channel, boolean flushes) implements DiskFile {
@@ -104,22 +104,9 @@ record SystemDisk(boolean flushes) implements Disk {
     }
     createDirectories(parent);
     if (!exists) {
-      Files.createDirectories(absolute);
+      PrivateFiles.createDirectories(absolute);
     }
     force(parent);
-  }
-
-  @Override
-  public void createPrivateDirectory(Path directory) throws IOException {
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null
-        && directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createDirectories(parent);
-      Files.createDirectory(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    }
-    createDirectories(directory);
   }
 
   @Override
@@ -173,7 +160,7 @@ record SystemDisk(boolean flushes) implements Disk {
     boolean locked = false;
     try {
       FileChannel channel =
-          FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+          PrivateFiles.open(file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE));
       try {
         locked = channel.tryLock() != null; // released when the channel is closed
         return locked ? Optional.of(() -> unlock(channel, realPath)) : Optional.empty();

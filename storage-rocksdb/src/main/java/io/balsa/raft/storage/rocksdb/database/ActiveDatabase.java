@@ -8,7 +8,7 @@ import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.storage.rocksdb.RocksFailpoint;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -68,7 +68,10 @@ public final class ActiveDatabase<D extends Database> implements AutoCloseable {
   /** Fills a new directory with a copy of a {@link #checkpoint}. After a failure, the caller must delete the directory. */
   public static void create(Path dir, CheckpointWriter writer) throws IOException {
     try (StoreDirectory directory = StoreDirectory.open(dir)) {
-      writer.writeTo(Files.createDirectory(directory.active()));
+      if (!directory.isNew()) {
+        throw new FileAlreadyExistsException(directory.active().toString());
+      }
+      writer.writeTo(directory.active());
       directory.markCreated();
     }
   }

@@ -1,6 +1,8 @@
 package io.balsa.raft.storage.rocksdb.database;
 
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.spi.PrivateFiles;
 import io.balsa.raft.storage.rocksdb.RocksFailures;
 import io.balsa.raft.storage.rocksdb.UnreadableRecords;
 import java.io.IOException;
@@ -213,11 +215,25 @@ public class Database {
     }
   }
 
+  /** Creates a checkpoint. RocksDB creates its directory for all users, so that happens inside a private one. */
   void checkpoint(Path target) {
+    String failure = "can't create a checkpoint of " + path;
+    Path staging = target.resolveSibling(target.getFileName() + ".tmp");
     try (Checkpoint checkpoint = Checkpoint.create(db)) {
-      checkpoint.createCheckpoint(target.toString());
+      Path files = PrivateFiles.createDirectories(staging).resolve("files");
+      try {
+        checkpoint.createCheckpoint(files.toString());
+        PrivateFiles.restrict(files);
+        Files.move(files, target);
+      } finally {
+        Disk.ofSystem().deleteAll(staging);
+      }
     } catch (RocksDBException e) {
-      throw RocksFailures.ofRepeatable("can't create a checkpoint of " + path, e);
+      throw RocksFailures.ofRepeatable(failure, e);
+    } catch (IOException e) {
+      throw StorageException.isShortage(e)
+          ? new StorageException.Retryable(failure + ": " + e, e)
+          : new StorageException(failure + ": " + e, e);
     }
   }
 

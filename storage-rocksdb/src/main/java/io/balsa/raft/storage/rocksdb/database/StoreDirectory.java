@@ -119,6 +119,9 @@ final class StoreDirectory implements AutoCloseable {
     // directory is therefore synced before the other databases are deleted.
     disk.force(dir);
     sweep();
+    if (isNew) {
+      disk.createDirectories(active()); // RocksDB would create it for all users.
+    }
   }
 
   private Path newMarker() {

@@ -120,7 +120,7 @@ final class StoreDirectoryTest {
   @Test
   void storeIsRecreatedAfterCrashBeforeFirstDatabase() {
     StoreDirectory.open(dir).close();
-    assertThat(Files.exists(dir.resolve("db-1"))).isFalse();
+    assertThat(dir.resolve("db-1")).isEmptyDirectory();
     open().close();
     assertThat(Files.exists(dir.resolve("NEW"))).isFalse();
   }
