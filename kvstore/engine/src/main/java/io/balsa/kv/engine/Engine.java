@@ -30,6 +30,7 @@ import io.balsa.kv.quota.RateLimiter;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PrefixWriteCounter;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.BackgroundCompaction;
@@ -94,6 +95,8 @@ public final class Engine {
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);
 
+    countWrites(parts, resources);
+
     this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
@@ -124,6 +127,15 @@ public final class Engine {
         () -> ready.completeExceptionally(KvError.SERVER_STOPPED.exception()));
   }
 
+  private static void countWrites(EngineParts parts, ResourceStack resources) {
+    if (parts.traffic().isEnabled()) {
+      var counter =
+          new PrefixWriteCounter(parts.runtime(), parts.state().events(), parts.traffic());
+      resources.add("the metrics of prefixes", counter::close);
+      parts.state().addListener(counter);
+    }
+  }
+
   private MemberContext newContext(
       EngineParts parts, ClusterMembers members, RequestRouter router, Scheduler reads) {
     return new MemberContext(
@@ -148,9 +160,6 @@ public final class Engine {
 
   /** Starts the node and the background work. Clients are refused until {@link #publish} is called. */
   public void start() {
-    if (context.traffic().isEnabled()) {
-      context.state().addListener(context.traffic());
-    }
     BackgroundCompaction.start(context.runtime(), context.state());
     context.node().start();
     features.forEach(Feature::start);

@@ -18,9 +18,11 @@ import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,19 +41,28 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   private final List<Size> sizes;
   private final Lane scanner;
 
-  /** Counts the scans. A scan ends without a result if another one has started. Written while holding the lock. */
-  private volatile int scans;
+  /** The scan that follows the running one. A running scan always finishes, or frequent requests would starve it. */
+  private final AtomicReference<@Nullable Scan> nextScan = new AtomicReference<>();
+
+  private volatile boolean isClosed;
 
   /** The revision that the sizes refer to. Confined to the apply thread. */
   private long revision;
 
-  private record Size(ByteString prefix, AtomicLong bytes) {}
+  /** The size of a prefix is the sum of its events' effects, plus the correction that the last scan has found. */
+  private record Size(ByteString prefix, AtomicLong bytes, AtomicLong correction) {}
+
+  /** A retained state, with the sum of the events' effects on each prefix until then. */
+  private record Scan(PublishedState state, List<Long> assumed) {}
 
   /** Must be created before entries are applied, and closed before the state. */
   public PrefixSizes(RaftRuntime runtime, KvStateMachine state, Set<ByteString> prefixes) {
     this.scanner = runtime.lane("kv-prefix-sizes");
     this.state = state;
-    this.sizes = prefixes.stream().map(prefix -> new Size(prefix, new AtomicLong())).toList();
+    this.sizes =
+        prefixes.stream()
+            .map(prefix -> new Size(prefix, new AtomicLong(), new AtomicLong()))
+            .toList();
     if (!sizes.isEmpty()) {
       startScan();
       state.addListener(this);
@@ -62,7 +73,7 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   public long bytes(ByteString prefix) {
     for (Size size : sizes) {
       if (size.prefix.equals(prefix)) {
-        return Math.max(0, size.bytes.get());
+        return Math.max(0, size.bytes.get() + size.correction.get());
       }
     }
     throw new IllegalArgumentException(
@@ -132,53 +143,58 @@ public final class PrefixSizes implements ApplyListener, AutoCloseable {
   }
 
   /** Runs while no batch is applied, so the published state is the one that the sizes refer to. */
-  private synchronized void startScan() {
+  private void startScan() {
 
     PublishedState now = state.retain();
     revision = now.state().revision();
-    int scan = scans + 1;
-    scans = scan;
-    long[] assumed = sizes.stream().mapToLong(size -> size.bytes.get()).toArray();
-    if (!scanner.tryExecute(() -> scan(scan, now, assumed))) {
-      now.snapshot().close();
+    Scan outdated =
+        nextScan.getAndSet(new Scan(now, sizes.stream().map(size -> size.bytes.get()).toList()));
+    if (outdated != null) {
+      release(outdated);
+    } else if (!scanner.tryExecute(this::scan)) {
+      release(nextScan.getAndSet(null));
     }
   }
 
-  private void scan(int scan, PublishedState now, long[] assumed) {
+  private static void release(@Nullable Scan scan) {
+    if (scan != null) {
+      scan.state.snapshot().close();
+    }
+  }
+
+  private void scan() {
+    Scan scan = Objects.requireNonNull(nextScan.getAndSet(null));
     try {
       for (int i = 0; i < sizes.size(); i++) {
         Size size = sizes.get(i);
-        correct(scan, size, measure(scan, now, size.prefix) - assumed[i]);
+        long measured = measure(scan.state, size.prefix);
+        if (!isClosed) {
+          size.correction.set(measured - scan.assumed.get(i));
+        }
       }
     } catch (RuntimeException e) {
       LOG.error("can't measure the key prefixes; their quotas are inexact until the next start", e);
     } finally {
-      now.snapshot().close();
+      release(scan);
     }
   }
 
-  private long measure(int scan, PublishedState now, ByteString prefix) {
+  private long measure(PublishedState now, ByteString prefix) {
     Bytes end = KeyRange.prefix(Bytes.wrap(prefix.toByteArray())).end();
     long bytes = 0;
     try (VersionCursor keys =
         now.reader().latest(prefix, ByteString.copyFrom(end.toByteArray()), Direction.UP)) {
-      while (scan == scans && keys.next()) {
+      while (!isClosed && keys.next()) {
         bytes += sizeOf(keys.read());
       }
     }
     return bytes;
   }
 
-  private synchronized void correct(int scan, Size size, long bytes) {
-    if (scan == scans) {
-      size.bytes.addAndGet(bytes);
-    }
-  }
-
   /** Ends a running scan without waiting for it. Idempotent. */
   @Override
-  public synchronized void close() {
-    scans = scans + 1;
+  public void close() {
+    isClosed = true;
     scanner.shutdown();
   }
 }

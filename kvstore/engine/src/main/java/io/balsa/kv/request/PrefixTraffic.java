@@ -3,8 +3,6 @@ package io.balsa.kv.request;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.balsa.kv.proto.Event;
-import io.balsa.kv.state.ApplyListener;
-import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * directly below one of the given prefixes has its own counters. For example, {@code /registry/} leads to counters for
  * {@code /registry/pods/} and {@code /registry/leases/}. Thread-safe.
  */
-public final class PrefixTraffic implements ApplyListener {
+public final class PrefixTraffic {
   /** Clients choose the keys, so the number and length of the prefixes are limited. */
   static final int PREFIXES_MAX = 200;
 
@@ -82,20 +80,12 @@ public final class PrefixTraffic implements ApplyListener {
     }
   }
 
-  /** Counts the writes of all members. Revisions that are too large to keep in memory aren't counted. */
-  @Override
-  public void onApplied(List<RevisionEvents> revisions, long revision) {
-    if (!isEnabled()) {
-      return;
-    }
-    for (RevisionEvents events : revisions) {
-      for (Event event : events.events()) {
-        ByteString key = event.getKv().getKey();
-        Counters folder = of(key);
-        folder.writes.increment();
-        folder.writtenBytes.add(key.size() + event.getKv().getValue().size());
-      }
-    }
+  /** Counts a put or a deletion. */
+  void onWrite(Event event) {
+    ByteString key = event.getKv().getKey();
+    Counters folder = of(key);
+    folder.writes.increment();
+    folder.writtenBytes.add(key.size() + event.getKv().getValue().size());
   }
 
   /** Returns the counters of each prefix. */

@@ -4,15 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.state.KvFixture;
+import io.balsa.raft.runtime.ThreadRuntime;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class PrefixTrafficTest {
   private final PrefixTraffic traffic =
       new PrefixTraffic(List.of(bytes("/registry/"), bytes("/registry/example.com/")));
+
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
 
   private static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
@@ -47,7 +52,7 @@ final class PrefixTrafficTest {
   @Test
   void appliedChangesAreCounted() {
     try (KvFixture kv = new KvFixture()) {
-      kv.machine.addListener(traffic);
+      kv.machine.addListener(new PrefixWriteCounter(runtime, kv.machine.events(), traffic));
       kv.put("/registry/leases/node-1", "v".repeat(77));
       kv.put("/registry/leases/node-1", "v".repeat(77));
       kv.delete("/registry/leases/node-1");
@@ -57,6 +62,22 @@ final class PrefixTrafficTest {
     assertThat(counts(PrefixTraffic.Counters::writtenBytes))
         .isEqualTo(Map.of("/registry/leases/", 223L));
     assertThat(traffic.other().writes()).isEqualTo(1);
+  }
+
+  @Test
+  void revisionThatIsTooLargeForMemoryIsCounted() {
+    try (KvFixture kv = new KvFixture()) {
+      kv.machine.addListener(new PrefixWriteCounter(runtime, kv.machine.events(), traffic));
+      int size = (int) KvFixture.CONFIG.limits().batchBytes();
+      kv.put("a", "");
+      kv.put("b", "v".repeat(size));
+      kv.put("c", "");
+      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+      while (traffic.other().writtenBytes() < size && System.nanoTime() - deadline < 0) {
+        Thread.yield();
+      }
+      assertThat(traffic.other().writtenBytes()).isEqualTo(size + 3);
+    }
   }
 
   @Test
