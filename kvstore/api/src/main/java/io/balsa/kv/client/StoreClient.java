@@ -238,7 +238,8 @@ public final class StoreClient implements AutoCloseable {
 
   private CompletableFuture<Watch> watch(
       KeySpan keys, long fromRevision, Consumer<WatchEvent> listener) {
-    WatchCreateRequest create = keys.watch().setStartRevision(fromRevision).setPrevKv(true).build();
+    WatchCreateRequest create =
+        keys.watch().setStartRevision(fromRevision).setPrevKv(true).setFragment(true).build();
     return start(
         new Watch(channel, create, (watch, response) -> deliver(watch, response, listener)));
   }
@@ -251,7 +252,7 @@ public final class StoreClient implements AutoCloseable {
 
   /**
    * Starts a watch with any options of the API. Blocks until a member has created it or it has failed; the queue reports a
-   * failure. A watch with fragments isn't resumed.
+   * failure. Set {@code fragment} to receive revisions of any size.
    */
   public WatchQueue watchQueue(WatchCreateRequest create) {
     WatchQueue queue = new WatchQueue(channel, create);

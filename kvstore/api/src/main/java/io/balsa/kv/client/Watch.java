@@ -29,9 +29,7 @@ public final class Watch implements AutoCloseable {
   private final Context caller = Context.current();
   private final CompletableFuture<Watch> created = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-
-  /** The first revision that the listener hasn't received; 0 while it is unknown. */
-  private volatile long nextRevision;
+  private final WatchPosition position;
 
   /** Null before the start and after the end. Guarded by this. */
   private @Nullable ClientCall<WatchRequest, WatchResponse> call;
@@ -44,9 +42,8 @@ public final class Watch implements AutoCloseable {
     this.channel = channel;
     this.create = create;
     this.listener = listener;
-    // A fragment can end within a revision, where no watch can start.
-    this.resumes = channel.retries() && !create.getFragment();
-    this.nextRevision = create.getStartRevision();
+    this.resumes = channel.retries();
+    this.position = new WatchPosition(create.getStartRevision());
   }
 
   /** The future completes when a member has created the watch. */
@@ -69,7 +66,7 @@ public final class Watch implements AutoCloseable {
     opened.request(1);
     send(
         WatchRequest.newBuilder()
-            .setCreateRequest(create.toBuilder().setStartRevision(nextRevision)));
+            .setCreateRequest(create.toBuilder().setStartRevision(position.restart())));
   }
 
   synchronized void send(WatchRequest.Builder request) {
@@ -117,14 +114,10 @@ public final class Watch implements AutoCloseable {
       Status status = response.getCompactRevision() > 0 ? Status.OUT_OF_RANGE : Status.CANCELLED;
       fail(status.withDescription(response.getCancelReason()).asRuntimeException());
     } else if (response.getCreated()) {
-      if (nextRevision == 0) {
-        nextRevision = response.getHeader().getRevision() + 1;
-      }
+      position.onCreated(response.getHeader().getRevision());
       created.complete(this);
     } else {
-      long next = Math.max(nextRevision, deliveredThrough(response) + 1);
-      nextRevision = next;
-      listener.accept(this, response);
+      position.advance(response).ifPresent(fresh -> listener.accept(this, fresh));
     }
   }
 
@@ -133,14 +126,6 @@ public final class Watch implements AutoCloseable {
     return status.getCode() == Status.Code.CANCELLED
         && status.getCause() == null
         && !caller.isCancelled();
-  }
-
-  /** While a watch catches up, the header that etcd sends has a newer revision than the events. */
-  private static long deliveredThrough(WatchResponse response) {
-    int events = response.getEventsCount();
-    return events == 0
-        ? response.getHeader().getRevision()
-        : response.getEvents(events - 1).getKv().getModRevision();
   }
 
   /** Called by one thread at a time. The next response arrives only after the listener has returned. */

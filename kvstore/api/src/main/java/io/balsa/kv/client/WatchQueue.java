@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * After the last response, the methods throw the {@link io.grpc.StatusRuntimeException} that has ended it. Thread-safe.
  */
 public final class WatchQueue implements AutoCloseable {
-  /** Further responses wait in the store. */
+  /** The encoded size of the queued responses; a larger one is queued alone. Further responses wait in the store. */
+  private static final int BYTES_MAX = 512 << 10;
+
   private static final int RESPONSES_MAX = 32;
 
   /** An empty element marks the end. */
   private final BlockingQueue<Optional<WatchResponse>> responses = new LinkedBlockingQueue<>();
 
-  private final Semaphore room = new Semaphore(RESPONSES_MAX);
+  private final Semaphore room = new Semaphore(BYTES_MAX);
   private final Watch watch;
   private volatile Status end = Status.CANCELLED;
 
@@ -38,8 +40,15 @@ public final class WatchQueue implements AutoCloseable {
   }
 
   private void add(WatchResponse response) {
-    room.acquireUninterruptibly();
+    if (watch.hasEnded()) {
+      return;
+    }
+    room.acquireUninterruptibly(cost(response));
     responses.add(Optional.of(response));
+  }
+
+  private static int cost(WatchResponse response) {
+    return Math.min(BYTES_MAX, Math.max(BYTES_MAX / RESPONSES_MAX, response.getSerializedSize()));
   }
 
   private void onEnd(@Nullable Throwable failure) {
@@ -47,7 +56,7 @@ public final class WatchQueue implements AutoCloseable {
       end = Status.fromThrowable(failure);
     }
     responses.add(Optional.empty());
-    room.release(RESPONSES_MAX);
+    room.release(BYTES_MAX);
   }
 
   /** Waits for the next response. */
@@ -66,7 +75,7 @@ public final class WatchQueue implements AutoCloseable {
       responses.add(next);
       throw end.asRuntimeException();
     }
-    room.release();
+    room.release(cost(next.get()));
     return next.get();
   }
 

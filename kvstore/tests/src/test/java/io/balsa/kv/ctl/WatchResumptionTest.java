@@ -2,8 +2,7 @@ package io.balsa.kv.ctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.kv.proto.Event;
-import io.balsa.kv.proto.KeyValue;
+import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.WatchGrpc;
 import io.balsa.kv.proto.WatchRequest;
@@ -18,9 +17,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 final class WatchResumptionTest {
-  /** Sends a part of the history with the store's revision in the header, as etcd does, and then fails. */
+  private static final ResponseHeader HEADER =
+      ResponseHeader.newBuilder().setRevision(9_000).build();
+
+  /** Sends the given responses on each stream, with the store's revision in the header as etcd does, and then fails. */
   private static final class FailingMember extends WatchGrpc.WatchImplBase {
     final List<Long> startRevisions = new CopyOnWriteArrayList<>();
+    final List<List<WatchResponse>> streams = new CopyOnWriteArrayList<>();
 
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
@@ -29,15 +32,12 @@ final class WatchResumptionTest {
         public void onNext(WatchRequest request) {
           long start = request.getCreateRequest().getStartRevision();
           startRevisions.add(start);
-          if (startRevisions.size() > 1) {
+          if (streams.isEmpty() || !request.getCreateRequest().getFragment()) {
             responses.onError(Status.PERMISSION_DENIED.asException());
             return;
           }
-          ResponseHeader header = ResponseHeader.newBuilder().setRevision(9_000).build();
-          Event event =
-              Event.newBuilder().setKv(KeyValue.newBuilder().setModRevision(start)).build();
-          responses.onNext(WatchResponse.newBuilder().setHeader(header).setCreated(true).build());
-          responses.onNext(WatchResponse.newBuilder().setHeader(header).addEvents(event).build());
+          responses.onNext(WatchResponse.newBuilder().setHeader(HEADER).setCreated(true).build());
+          streams.remove(0).forEach(responses::onNext);
           responses.onError(Status.UNAVAILABLE.asException());
         }
 
@@ -50,9 +50,38 @@ final class WatchResumptionTest {
     }
   }
 
+  private final FailingMember member = new FailingMember();
+
   @Test
   void watchResumesAfterItsLastEvent() throws Exception {
-    FailingMember member = new FailingMember();
+    member.streams.add(List.of(response(false, "5a")));
+    assertThat(watchedKeys()).containsExactly("5a");
+    assertThat(member.startRevisions).containsExactly(5L, 6L);
+  }
+
+  @Test
+  void watchResumesInsideRevision() throws Exception {
+    member.streams.add(List.of(response(true, "5a", "6a"), response(true, "6b")));
+    member.streams.add(List.of(response(true, "6a")));
+    member.streams.add(List.of(response(true, "6a"), response(false, "6b", "6c", "7a")));
+    assertThat(watchedKeys()).containsExactly("5a", "6a", "6b", "6c", "7a");
+    assertThat(member.startRevisions).containsExactly(5L, 6L, 6L, 8L);
+  }
+
+  /** Each key starts with the revision of its event. */
+  private static WatchResponse response(boolean isFragment, String... keys) {
+    var response = WatchResponse.newBuilder().setHeader(HEADER).setFragment(isFragment);
+    for (String key : keys) {
+      response
+          .addEventsBuilder()
+          .getKvBuilder()
+          .setKey(ByteString.copyFromUtf8(key))
+          .setModRevision(key.charAt(0) - '0');
+    }
+    return response.build();
+  }
+
+  private List<String> watchedKeys() throws Exception {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
             .addService(member)
@@ -60,7 +89,7 @@ final class WatchResumptionTest {
             .start();
     try {
       Ctl result = Ctl.run("watch", "key", "--rev=5", "--endpoints=127.0.0.1:" + server.getPort());
-      assertThat(member.startRevisions).as("%s", result).containsExactly(5L, 6L);
+      return result.out().lines().filter(line -> !line.isEmpty() && !line.equals("PUT")).toList();
     } finally {
       server.shutdownNow();
     }

@@ -163,7 +163,10 @@ public final class MakeMirrorCommand implements Callable<Integer> {
 
   private void follow(KeySpan span, long from, KVGrpc.KVBlockingStub target)
       throws InterruptedException {
-    WatchQueue changes = client.store().watchQueue(span.watch().setStartRevision(from).build());
+    WatchQueue changes =
+        client.store().watchQueue(span.watch().setStartRevision(from).setFragment(true).build());
+    Batch batch = new Batch(target);
+    long last = 0;
     while (true) {
       WatchResponse response = changes.take();
       if (response.getCanceled()) {
@@ -173,8 +176,6 @@ public final class MakeMirrorCommand implements Callable<Integer> {
                     .formatted(response.getCompactRevision())
                 : response.getCancelReason());
       }
-      Batch batch = new Batch(target);
-      long last = 0;
       for (Event event : response.getEventsList()) {
         if (event.getKv().getModRevision() != last) {
           batch.commit(); // A key may change again in the next revision.
@@ -188,7 +189,9 @@ public final class MakeMirrorCommand implements Callable<Integer> {
                         DeleteRangeRequest.newBuilder().setKey(renamed(event.getKv().getKey())))
                     .build());
       }
-      batch.commit();
+      if (!response.getFragment()) {
+        batch.commit();
+      }
     }
   }
 

@@ -66,6 +66,7 @@ final class WatchArguments {
         span.watch()
             .setStartRevision(revision)
             .setPrevKv(hasPrevious)
+            .setFragment(true)
             .setProgressNotify(hasProgress)
             .build(),
         program);

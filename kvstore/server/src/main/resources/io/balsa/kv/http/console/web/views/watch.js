@@ -11,7 +11,8 @@ const EVENTS_MAX = 500;
 const PREVIEW_CHARS = 200;
 const RETRY_MS = 1000;
 
-const feed = { prefix: '', events: [], total: 0, revision: 0, isWanted: false, isOpen: false, message: '', failure: null };
+// `revision` is the first one that may have further events, and `shown` counts its events so far.
+const feed = { prefix: '', events: [], total: 0, revision: 0, shown: 0, isWanted: false, isOpen: false, message: '', failure: null };
 let running = null;
 
 /** Shows the watch. A prefix in the address starts a watch, or continues the one that was left. */
@@ -32,7 +33,7 @@ export function leaveWatch() {
 
 function start(prefix) {
   leaveWatch();
-  Object.assign(feed, { prefix, events: [], total: 0, revision: 0, isWanted: true, message: '', failure: null });
+  Object.assign(feed, { prefix, events: [], total: 0, revision: 0, shown: 0, isWanted: true, message: '', failure: null });
   run();
 }
 
@@ -67,24 +68,39 @@ async function run() {
 }
 
 async function receive(signal) {
-  const start_revision = feed.revision === 0 ? 0 : feed.revision + 1;
-  const create_request = { ...prefixRange(feed.prefix), start_revision };
+  const create_request = { ...prefixRange(feed.prefix), start_revision: feed.revision, fragment: true };
+  let repeated = feed.shown; // A watch can't start inside a revision.
   for await (const result of stream('watch', { create_request }, signal)) {
     if (result.canceled) {
       if (number(result.compact_revision) > 0) {
-        feed.revision = 0;
+        Object.assign(feed, { revision: 0, shown: 0 });
         feed.message = 'Some changes are missing: they were compacted before this page could read them.';
         return;
       }
       throw new ApiError({ message: result.cancel_reason || 'the member has cancelled the watch' });
     }
-    feed.revision = Math.max(feed.revision, number(result.header.revision));
     if (result.created) {
+      feed.revision ||= number(result.header.revision) + 1;
       feed.isOpen = true;
       feed.message = '';
     }
-    add(result.events ?? []);
+    const events = result.events ?? [];
+    const fresh = events.slice(repeated);
+    repeated -= events.length - fresh.length;
+    advance(fresh, !result.created && !result.fragment);
+    add(fresh);
     update();
+  }
+}
+
+function advance(events, endsRevision) {
+  for (const { kv } of events) {
+    const revision = number(kv.mod_revision);
+    feed.shown = revision === feed.revision ? feed.shown + 1 : 1;
+    feed.revision = revision;
+  }
+  if (endsRevision && feed.shown > 0) {
+    Object.assign(feed, { revision: feed.revision + 1, shown: 0 });
   }
 }
 
