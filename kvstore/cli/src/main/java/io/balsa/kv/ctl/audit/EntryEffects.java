@@ -20,7 +20,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Finds what each replayed entry has changed. Holds at most one revision in memory. Not thread-safe. */
+/** Finds what each replayed entry has changed. Not thread-safe. */
 final class EntryEffects implements ArchiveReplay.Listener {
   private final KvStateMachine state;
   private final Optional<KeyRange> keys;

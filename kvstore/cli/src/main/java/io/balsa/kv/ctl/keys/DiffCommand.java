@@ -10,7 +10,6 @@ import io.balsa.kv.ctl.output.OutputFormats;
 import io.balsa.kv.ctl.output.Printer;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +50,10 @@ public final class DiffCommand implements Callable<Integer> {
 
   @Mixin private Client client = new Client();
 
+  private long added;
+  private long changed;
+  private long deleted;
+
   /** The states of a key; empty where the key doesn't exist. */
   private record Change(Optional<KeyValue> before, Optional<KeyValue> after) {}
 
@@ -62,22 +65,28 @@ public final class DiffCommand implements Callable<Integer> {
           "REVISION1 must be positive and not later than REVISION2");
     }
     RangeScan after = keysAt(to);
-    List<Change> changes = compare(keysAt(from), after);
-    Printer printer = client.printer();
-    StringBuilder text = new StringBuilder();
-    changes.forEach(change -> text.append(describe(change, printer)).append('\n'));
-    text.append(
+    compare(keysAt(from), after);
+    String summary =
         "%d added, %d changed, %d deleted from revision %d to %d%n"
-            .formatted(
-                changes.stream().filter(change -> change.before.isEmpty()).count(),
-                changes.stream()
-                    .filter(change -> change.before.isPresent() && change.after.isPresent())
-                    .count(),
-                changes.stream().filter(change -> change.after.isEmpty()).count(),
-                from,
-                after.revision()));
-    printer.print(text.toString(), changes.stream().map(DiffCommand::json).toList());
+            .formatted(added, changed, deleted, from, after.revision());
+    client.printer().endList(isEmpty(), summary);
     return 0;
+  }
+
+  private boolean isEmpty() {
+    return added + changed + deleted == 0;
+  }
+
+  private void print(Change change) {
+    Printer printer = client.printer();
+    printer.printElement(isEmpty(), describe(change, printer) + "\n", json(change));
+    if (change.before.isEmpty()) {
+      added++;
+    } else if (change.after.isEmpty()) {
+      deleted++;
+    } else {
+      changed++;
+    }
   }
 
   private RangeScan keysAt(long revision) {
@@ -85,20 +94,17 @@ public final class DiffCommand implements Callable<Integer> {
     return client.store().scan(keys.setRevision(revision).setLimit(PAGE_KEYS).build());
   }
 
-  /** Merges the two ordered sequences of keys, and reads the values of those that differ. */
-  private List<Change> compare(RangeScan before, RangeScan after) {
-    List<Change> changes = new ArrayList<>();
+  /** Merges the two ordered sequences of keys, and prints those that differ. */
+  private void compare(RangeScan before, RangeScan after) {
     KeyMerge.forEach(
         List.of(before, after),
         states -> {
           Optional<KeyValue> old = states.get(0);
           Optional<KeyValue> now = states.get(1);
           if (!old.map(KeyValue::getModRevision).equals(now.map(KeyValue::getModRevision))) {
-            changes.add(
-                new Change(old.map(kv -> read(kv, before)), now.map(kv -> read(kv, after))));
+            print(new Change(old.map(kv -> read(kv, before)), now.map(kv -> read(kv, after))));
           }
         });
-    return changes;
   }
 
   private KeyValue read(KeyValue key, RangeScan scan) {

@@ -2,6 +2,7 @@ package io.balsa.kv.ctl.undo;
 
 import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Iterators;
+import com.google.common.primitives.Ints;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.backup.Moment;
@@ -22,6 +23,7 @@ import io.balsa.kv.ctl.undo.UndoRules.Step;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.admin.ClusterStatusRequest;
+import io.balsa.kv.server.config.JvmHeap;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -60,8 +62,10 @@ import picocli.CommandLine.Spec;
     })
 @OutputFormats({Printer.Format.simple, Printer.Format.json})
 public final class UndoCommand implements Callable<Integer> {
-  private static final int SORTED_KEYS_MAX = 500_000;
-  private static final int CACHED_LEASES_MAX = 100_000;
+  /** The heap for each key that is sorted in memory, of which the key takes about a fifth. */
+  private static final int HEAP_BYTES_PER_KEY = 256;
+
+  private static final int CACHED_LEASES_MAX = 20_000;
 
   @Option(names = "--prefix", paramLabel = "PREFIX", description = "The keys with this prefix.")
   private Optional<String> prefix = Optional.empty();
@@ -113,7 +117,8 @@ public final class UndoCommand implements Callable<Integer> {
     }
     String start = prefix.orElse(KubernetesNamespace.DEFAULT_PREFIX);
     start += namespace.isPresent() && !start.endsWith("/") ? "/" : "";
-    try (UndoPlan plan = new UndoPlan(SORTED_KEYS_MAX)) {
+    try (UndoPlan plan =
+        new UndoPlan(Ints.saturatedCast(JvmHeap.bytesMax() / HEAP_BYTES_PER_KEY))) {
       preview(start, plan);
       if (plan.size() > 0 && (namespace.isPresent() || start.startsWith("/registry"))) {
         client
