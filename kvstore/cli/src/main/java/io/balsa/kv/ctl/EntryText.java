@@ -10,6 +10,8 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.SeenLease;
 import io.balsa.raft.model.Entry;
@@ -84,13 +86,7 @@ record EntryText(String type, String details) {
           command.getUserRevokeRole().getRole() + " from " + command.getUserRevokeRole().getName();
       case ROLE_ADD -> command.getRoleAdd().getName();
       case ROLE_DELETE -> command.getRoleDelete().getRole();
-      case FOLLOWED_CHANGES ->
-          command.getFollowedChanges().getRevisionsCount()
-              + " revisions after "
-              + command.getFollowedChanges().getRevisionsList().stream()
-                  .mapToLong(revision -> revision.getRevision() - 1)
-                  .min()
-                  .orElse(0);
+      case FOLLOWED_CHANGES -> followed(command.getFollowedChanges());
       case TOKEN_ISSUE -> command.getTokenIssue().getUser();
       case SPACE_REPORT ->
           Long.toHexString(command.getSpaceReport().getMemberId())
@@ -184,5 +180,14 @@ record EntryText(String type, String details) {
       text.append(plain ? String.valueOf((char) b) : String.format("\\x%02x", b));
     }
     return text.toString();
+  }
+
+  private static String followed(FollowedChanges changes) {
+    long before = changes.getRevisionsCount() == 0 ? 0 : changes.getRevisions(0).getRevision() - 1;
+    int staged = changes.getStagedList().stream().mapToInt(FollowedRevision::getEventsCount).sum();
+    return changes.getRevisionsCount()
+        + " revisions after "
+        + before
+        + (staged == 0 ? "" : ", " + staged + " staged events");
   }
 }

@@ -1,7 +1,7 @@
 package io.balsa.kv.backup;
 
+import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.KvStateMachine;
@@ -21,31 +21,32 @@ import java.util.function.Consumer;
  * entries, so it may be repeated, delayed, or overlap with those of another follower. Not thread-safe.
  */
 public final class ArchiveFollower {
-  /** The size of a command; less than the default of {@code --max-request-bytes}. */
-  public static final int BATCH_BYTES = 1 << 20;
-
-  private static final int LEASE_BYTES = 24;
-
   private final ArchiveReplay replay;
   private final KvStateMachine source;
   private final StandbyPosition.Builder position;
   private final Consumer<FollowedChanges> standby;
+  private final FollowedBatch events;
+
+  /** The next command without its events. */
   private final FollowedChanges.Builder batch = FollowedChanges.newBuilder();
 
   /** The TTLs of the leases that the current entry has changed; empty for an ended lease. */
   private final Map<Long, Optional<Long>> entryLeases = new TreeMap<>();
 
   private final Map<Long, Optional<Long>> batchLeases = new TreeMap<>();
-  private long batchBytes;
   private AuthState auth;
 
   /**
    * Replays the timeline through the standby's position. Blocks.
    *
+   * @param commandBytes the size of a command, usually {@link FollowedBatch#BYTES}
    * @param standby must apply the commands in order. If it throws, this follower must not be used again
    */
   public ArchiveFollower(
-      ArchiveReplay replay, StandbyPosition start, Consumer<FollowedChanges> standby)
+      ArchiveReplay replay,
+      StandbyPosition start,
+      int commandBytes,
+      Consumer<FollowedChanges> standby)
       throws IOException {
     replay.restore(Moment.index(start.getIndex()));
     if (replay.state().applied().hash() != start.getStateHash()) {
@@ -57,6 +58,7 @@ public final class ArchiveFollower {
     this.replay = replay;
     this.source = replay.state();
     this.standby = standby;
+    this.events = new FollowedBatch(commandBytes, this::send);
     this.auth = source.auth();
     this.position = start.toBuilder().setTimeline(replay.timeline().id());
     position.setCompleteMillis(replay.position().timeMillis());
@@ -85,28 +87,24 @@ public final class ArchiveFollower {
     try {
       replay.advance(Moment.LATEST, this::add);
     } catch (ArchiveException e) {
-      send();
+      events.send();
       throw e;
     }
     position.setCaughtUpMillis(nowMillis);
-    send();
+    events.send();
   }
 
-  /** The revisions of an entry may be split among commands. Its other effects and its position go into the last one. */
+  /** Adds the effects of an entry. One command shows all of them, even if earlier ones have to stage its events. */
   private void add(Entry entry, long revisionBefore) {
-    for (long next = revisionBefore + 1; next <= replay.revision(); next++) {
-      FollowedRevision.Builder read = FollowedRevision.newBuilder().setRevision(next);
-      source.events().forEach(next, next, EventFilter.ALL, read::addEvents);
-      FollowedRevision revision = read.build();
-      reserve(revision.getSerializedSize());
-      batch.addRevisions(revision);
-    }
-    reserve(entryLeases.size() * LEASE_BYTES);
-    if (source.auth() != auth) {
-      auth = source.auth();
-      reserve(auth.toFollowed().getSerializedSize());
-      batch.setAuth(auth.toFollowed());
-    }
+    source.events().forEach(revisionBefore + 1, replay.revision(), EventFilter.ALL, events::add);
+    Optional<FollowedAuth> newAuth =
+        source.auth() == auth ? Optional.empty() : Optional.of(source.auth().toFollowed());
+    events.reserve(
+        (long) entryLeases.size() * FollowedBatch.LEASE_BYTES
+            + newAuth.map(FollowedAuth::getSerializedSize).orElse(0));
+    events.commit();
+    newAuth.ifPresent(batch::setAuth);
+    auth = source.auth();
     batchLeases.putAll(entryLeases);
     entryLeases.clear();
     batch.setCompacted(Math.max(0, source.events().compactedRevision()));
@@ -114,22 +112,14 @@ public final class ArchiveFollower {
     position.setStateHash(source.applied().hash());
   }
 
-  private void reserve(int bytes) {
-    if (batchBytes > 0 && batchBytes + bytes > BATCH_BYTES) {
-      send();
-    }
-    batchBytes += bytes;
-  }
-
-  private void send() {
+  private void send(FollowedChanges.Builder command) {
     batchLeases.forEach(
         (id, ttl) ->
             ttl.ifPresentOrElse(
                 seconds -> batch.addGrantedLeasesBuilder().setID(id).setTTL(seconds),
                 () -> batch.addRevokedLeases(id)));
-    standby.accept(batch.setPosition(position).build());
+    standby.accept(command.mergeFrom(batch.build()).setPosition(position).build());
     batch.clear().setAfterIndex(position.getIndex());
     batchLeases.clear();
-    batchBytes = 0;
   }
 }

@@ -35,8 +35,12 @@ public final class SpaceCost {
   }
 
   private static long of(FollowedChanges changes) {
+    return of(changes.getRevisionsList()) + of(changes.getStagedList());
+  }
+
+  private static long of(List<FollowedRevision> pieces) {
     long sum = 0;
-    for (FollowedRevision revision : changes.getRevisionsList()) {
+    for (FollowedRevision revision : pieces) {
       for (Event event : revision.getEventsList()) {
         KeyValue written = event.getKv();
         sum +=

@@ -13,7 +13,6 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.CompactionResponse;
 import io.balsa.kv.proto.DowngradeInfo;
-import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -301,7 +300,7 @@ final class CommandBatch {
 
   private void applyFollowed(FollowedChanges changes) {
     checkFollowed(changes);
-    if (changes.hasPosition() || changes.getRevisionsCount() > 0) {
+    if (changes.hasPosition() || changes.getRevisionsCount() + changes.getStagedCount() > 0) {
       rows.put(Tables.STANDBY, changes.getPosition().toByteArray());
       TimelineTable.branchAt(rows, changes.getPosition().getIndex());
       mayChangeTimeline = true;
@@ -317,11 +316,13 @@ final class CommandBatch {
     for (FollowedRevision next : changes.getRevisionsList()) {
       if (next.getRevision() == revision + 1) {
         MvccWriter writer = writer();
-        for (int sub = 0; sub < next.getEventsCount(); sub++) {
-          Event event = next.getEvents(sub);
-          writer.replay(sub, event.getType() == Event.EventType.DELETE, event.getKv());
-        }
+        StagedEvents.complete(rows, next, writer);
         adoptChanges(writer);
+      }
+    }
+    for (FollowedRevision piece : changes.getStagedList()) {
+      if (piece.getRevision() > revision) {
+        StagedEvents.add(rows, piece);
       }
     }
     for (long id : changes.getRevokedLeasesList()) {
@@ -330,6 +331,7 @@ final class CommandBatch {
       }
     }
     if (changes.getPromoteAt() != 0 || changes.getPromoteBump() != 0) {
+      StagedEvents.discard(rows);
       promote();
     }
     // To readers and watchers, the skipped revisions look like compacted ones.
@@ -341,14 +343,24 @@ final class CommandBatch {
     }
   }
 
-  /** Rejects the whole command if a revision is missing. */
+  private boolean followsGap(FollowedRevision piece, long appliedRevision) {
+    return piece.getRevision() > appliedRevision && !StagedEvents.reach(rows, piece);
+  }
+
+  /** Rejects the whole command if a revision or a part of one is missing. */
   private void checkFollowed(FollowedChanges changes) {
     long last = revision;
     for (FollowedRevision next : changes.getRevisionsList()) {
-      if (next.getRevision() > last + 1 || next.getEventsCount() == 0) {
+      boolean isEmpty = next.getOffset() == 0 && next.getEventsCount() == 0;
+      if (next.getRevision() > last + 1 || isEmpty || followsGap(next, last)) {
         throw KvError.FUTURE_REVISION.exception();
       }
       last = Math.max(last, next.getRevision());
+    }
+    for (FollowedRevision piece : changes.getStagedList()) {
+      if (followsGap(piece, last)) {
+        throw KvError.FUTURE_REVISION.exception();
+      }
     }
     if (changes.getCompacted() > last
         || changes.getPromoteBump() < 0

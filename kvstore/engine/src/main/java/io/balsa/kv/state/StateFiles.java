@@ -122,6 +122,7 @@ public final class StateFiles {
         LeaseTable.clearDeadlines(rows, writes);
         writes.delete(Tables.JOIN_FENCE); // An index of the former log.
         deleteAll(rows, Tables.allAlarms(), writes);
+        StagedEvents.discard(rows, store);
         TimelineTable.end(rows, old.applied().index(), writes);
 
         if (newCluster.standby()) {

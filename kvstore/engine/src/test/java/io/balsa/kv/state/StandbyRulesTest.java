@@ -13,16 +13,22 @@ import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.balsa.kv.proto.etcd.Lease;
+import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
 import io.balsa.raft.model.EntryId;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A standby cluster applies exactly the changes of the cluster that it follows. */
 final class StandbyRulesTest {
@@ -177,6 +183,79 @@ final class StandbyRulesTest {
     while (machine.compactStep()) {}
     assertThat(machine.compactionDone(1003)).isCompleted();
     assertThat(machine.hashKv(0).hash()).isEqualTo(hash);
+  }
+
+  @Test
+  void overlappingPiecesBecomeVisibleTogether() {
+    assertThat(stage(piece(0, "a", "stale"))).isEqualTo(1L);
+    assertThat(stage(piece(0, "a", "b", "c"))).isEqualTo(1L);
+    assertThat(stage(piece(2, "c", "d"))).isEqualTo(1L);
+    assertThat(count(Tables.allLatest())).isZero();
+
+    assertThat(follow(piece(3, "d", "e"))).isEqualTo(2L);
+    assertThat(stage(piece(2, "c", "d"))).as("a delayed copy").isEqualTo(2L);
+    assertThat(follow(piece(3, "d", "e"))).as("a delayed copy").isEqualTo(2L);
+
+    List<Event> events = new ArrayList<>();
+    machine.events().forEach(2, 2, EventFilter.ALL, events::add);
+    assertThat(events).isEqualTo(piece(0, "a", "b", "c", "d", "e").getEventsList());
+    assertThat(count(Tables.allStaged())).isZero();
+  }
+
+  @Test
+  void pieceAfterGapIsRefused() {
+    stage(piece(0, "a"));
+    assertThat(stage(piece(2, "c"))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(follow(piece(2, "c"))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(follow(piece(-1, "c"))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(follow(piece(0))).isEqualTo(KvError.FUTURE_REVISION);
+    assertThat(follow(piece(1))).isEqualTo(2L);
+  }
+
+  @Test
+  void promotionDiscardsIncompleteRevision() {
+    stage(piece(0, Collections.nCopies(10_000, "a").toArray(String[]::new)));
+    assertThat(count(Tables.allStaged())).isEqualTo(10_000);
+    assertThat(followed(FollowedChanges.newBuilder().setPromoteBump(10))).isEqualTo(11L);
+    assertThat(count(Tables.allStaged())).isZero();
+    assertThat(count(Tables.allLatest())).isZero();
+  }
+
+  @Test
+  void restoreDiscardsIncompleteRevision(@TempDir Path dir) {
+    try (OrderedStore store = KvFixture.CONFIG.openStore(dir)) {
+      StoreWrites writes = new StoreWrites();
+      writes.put(Tables.staged(2, 0), piece(0, "a").getEvents(0).toByteArray());
+      store.write(writes);
+      store.flush();
+    }
+    var cluster = new StateFiles.NewCluster(EntryId.ZERO, List.of(), false, 0, false);
+    assertThat(StateFiles.startNewCluster(dir, KvFixture.CONFIG, cluster)).isEqualTo(1);
+    try (OrderedStore store = KvFixture.CONFIG.openStore(dir);
+        StoreSnapshot rows = store.snapshot()) {
+      assertThat(rows.get(Tables.staged(2, 0))).isNull();
+    }
+  }
+
+  private long count(Tables.Span span) {
+    return machine.readRows((rows, state) -> rows.count(span.fromKey(), span.toKey()));
+  }
+
+  private Object stage(FollowedRevision piece) {
+    return followed(FollowedChanges.newBuilder().addStaged(piece));
+  }
+
+  /** A part of revision 2 that creates keys. */
+  private static FollowedRevision piece(int offset, String... keys) {
+    FollowedRevision.Builder piece = FollowedRevision.newBuilder().setRevision(2).setOffset(offset);
+    for (String key : keys) {
+      piece
+          .addEventsBuilder()
+          .mergeFrom(revision(2, 2, 1).getEvents(0))
+          .getKvBuilder()
+          .setKey(KvFixture.bytes(key));
+    }
+    return piece.build();
   }
 
   private static StandbyPosition at(String timeline, long index) {

@@ -43,6 +43,7 @@ final class FeatureSeedsTest {
             "lease renewed in a long stall",
             "lease expired",
             "lease expired in short terms",
+            "followed events staged",
             "lock granted",
             "leader observed");
   }

@@ -91,8 +91,9 @@ final class StandbyTest {
     standby.startAll();
 
     for (String large : List.of("a", "b", "c")) { // Together, they exceed a request.
-      ctl(source, "put " + large + " " + large.repeat(600_000));
+      ctl(source, "put large/" + large.repeat(600_000) + " value");
     }
+    ctl(source, "del --prefix large/"); // So does this single revision.
     Stream.of(
             "lease revoke " + revoked,
             "lease grant 900",
@@ -107,7 +108,7 @@ final class StandbyTest {
     List<String> leases = ctl(source, "lease list").lines().toList();
     source.member(0).stop();
 
-    promote(standby, 7);
+    promote(standby, 8);
     assertThat(ctl(standby, "lease list").lines()).containsExactlyInAnyOrderElementsOf(leases);
     assertThat(ctl(standby, "lease timetolive --keys " + kept)).contains("TTL(3600s)", "[key]");
     assertThat(ctl(standby, "auth status")).contains("true");

@@ -3,11 +3,15 @@ package io.balsa.kv.ctl.migrate;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.command.StandbyPosition;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /** Follows a running cluster that may disappear at any time, and therefore polls all that a watch doesn't report. */
@@ -21,6 +25,10 @@ final class ClusterFollower {
   private final MigrationSession session;
   private final StandbyPosition.Builder position;
   private final Map<Long, Long> leaseTtls = new HashMap<>();
+
+  /** The leases of the keys that are sent but not yet visible. */
+  private final Set<Long> pendingLeases = new TreeSet<>();
+
   private long compacted = 1;
   private long polledNanos = System.nanoTime() - POLL_NANOS;
 
@@ -57,14 +65,23 @@ final class ClusterFollower {
     }
   }
 
-  /** Sends each key together with its lease. Otherwise, a promotion could leave keys that never expire. */
+  /** Grants a key's lease in the command that shows the key. Otherwise, a promotion could leave keys that never expire. */
   private void amend(FollowedChanges.Builder changes) {
-    changes.setPosition(position).getRevisionsList().stream()
+    changes.setPosition(position);
+    if (changes.getRevisionsCount() > 0) {
+      addLeasesOf(changes.getRevisionsList());
+      pendingLeases.forEach(id -> changes.addGrantedLeasesBuilder().setID(id).setTTL(ttlOf(id)));
+      pendingLeases.clear();
+    }
+    addLeasesOf(changes.getStagedList());
+  }
+
+  private void addLeasesOf(List<FollowedRevision> pieces) {
+    pieces.stream()
         .flatMap(revision -> revision.getEventsList().stream())
         .map(event -> event.getKv().getLease())
         .filter(id -> id != 0)
-        .distinct()
-        .forEach(id -> changes.addGrantedLeasesBuilder().setID(id).setTTL(ttlOf(id)));
+        .forEach(pendingLeases::add);
   }
 
   private long ttlOf(long lease) {

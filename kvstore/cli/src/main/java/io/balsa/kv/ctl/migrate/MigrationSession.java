@@ -1,20 +1,20 @@
 package io.balsa.kv.ctl.migrate;
 
-import static io.balsa.kv.backup.ArchiveFollower.BATCH_BYTES;
-
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.proto.HashKVResponse;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.FollowedChanges;
-import io.balsa.kv.proto.command.FollowedRevision;
 import io.balsa.kv.proto.etcd.Lease;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -25,7 +25,11 @@ final class MigrationSession {
   private final SourceCluster source;
   private final StandbyCluster standby;
   private final WatchQueue watch;
-  private final RevisionAssembler revisions = new RevisionAssembler();
+
+  /** The commands that the current response has filled. */
+  private final Queue<FollowedChanges.Builder> commands = new ArrayDeque<>();
+
+  private final FollowedBatch batch = new FollowedBatch(FollowedBatch.BYTES, commands::add);
 
   /** The current revision of the standby cluster. */
   private long applied;
@@ -73,24 +77,17 @@ final class MigrationSession {
       watch.requestProgress();
       return;
     }
-    FollowedChanges.Builder batch = FollowedChanges.newBuilder();
-    int batchBytes = 0;
     while (response != null) {
       checkWatch(response);
       sourceRevision = Math.max(sourceRevision, response.getHeader().getRevision());
-      for (FollowedRevision revision : revisions.add(response)) {
-        if (batchBytes > 0 && batchBytes + revision.getSerializedSize() > BATCH_BYTES) {
-          apply(batch);
-          batch.clear();
-          batchBytes = 0;
-        }
-        batch.addRevisions(revision);
-        batchBytes += revision.getSerializedSize();
-      }
-      response = batchBytes < BATCH_BYTES ? watch.poll(Duration.ZERO) : null;
+      batch.add(response);
+      response = commands.isEmpty() ? watch.poll(Duration.ZERO) : null;
     }
-    if (batch.getRevisionsCount() > 0) {
-      apply(batch);
+    if (batch.hasRevisions()) {
+      batch.send();
+    }
+    while (!commands.isEmpty()) {
+      apply(commands.remove());
     }
   }
 
@@ -167,12 +164,23 @@ final class MigrationSession {
       Optional<Long> ttl = isKnown && !comparesTtls ? Optional.empty() : source.grantedTtl(id);
       if (ttl.isPresent() && !(isKnown && ttl.equals(standby.grantedTtl(id)))) {
         changes.addGrantedLeases(Lease.newBuilder().setID(id).setTTL(ttl.get()));
+        applyIfFull(changes);
       }
     }
     ours.removeAll(theirs);
-    changes.addAllRevokedLeases(ours);
+    for (long id : ours) {
+      applyIfFull(changes.addRevokedLeases(id));
+    }
     apply(changes);
     return theirs;
+  }
+
+  private void applyIfFull(FollowedChanges.Builder leases) throws IOException {
+    int count = leases.getGrantedLeasesCount() + leases.getRevokedLeasesCount();
+    if (count >= FollowedBatch.BYTES / FollowedBatch.LEASE_BYTES) {
+      apply(leases);
+      leases.clear();
+    }
   }
 
   /**

@@ -3,6 +3,7 @@ package io.balsa.kv.ctl.migrate;
 import io.balsa.kv.backup.ArchiveFollower;
 import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.ArchivedRevisions;
+import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.ctl.backup.ArchiveOptions;
 import io.balsa.kv.ctl.client.Endpoint;
@@ -79,7 +80,7 @@ final class StandbyFollowCommand implements Callable<Integer> {
     StandbyPosition start = send(standby, FollowedChanges.getDefaultInstance()).getStandby();
     ArchiveReplay replay = archive.replay(command, timeline(archive, standby));
     ArchiveFollower follower =
-        new ArchiveFollower(replay, start, changes -> send(standby, changes));
+        new ArchiveFollower(replay, start, FollowedBatch.BYTES, changes -> send(standby, changes));
     for (long polls = 0; ; polls++) {
       try {
         follower.poll(System.currentTimeMillis());

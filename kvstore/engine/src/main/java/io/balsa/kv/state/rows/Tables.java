@@ -19,6 +19,7 @@ public final class Tables {
    *   'W' | member id (8) | alarm type (4)         ->  the alarm's origin (1)                         (AlarmTable)
    *   'U' | user name                              ->  UserRow                                        (AuthTable)
    *   'R' | role name                              ->  Role                                           (AuthTable)
+   *   'P' | revision (8) | sub (4)                 ->  an Event that a standby hasn't applied yet     (StagedEvents)
    *   'M' | 'a'                                    ->  AuthSettings                                   (AuthTable)
    *   'M' | 'c'                                    ->  the lease clock (8)                            (LeaseTable)
    *   'M' | 'j'                                    ->  the index that a lock call must have seen (8)  (ClaimTable)
@@ -48,6 +49,7 @@ public final class Tables {
   private static final byte ALARMS = 'W';
   private static final byte USERS = 'U';
   private static final byte ROLES = 'R';
+  private static final byte STAGED = 'P';
   private static final byte UNDO = 'Z';
 
   public static final byte[] STATE = {'M', 's'};
@@ -197,6 +199,14 @@ public final class Tables {
       }
     }
     return ByteString.copyFrom(key, 0, size);
+  }
+
+  public static byte[] staged(long revision, int sub) {
+    return ByteBuffer.allocate(LOG_KEY_BYTES).put(STAGED).putLong(revision).putInt(sub).array();
+  }
+
+  public static Span allStaged() {
+    return table(STAGED);
   }
 
   static byte[] lease(long id) {

@@ -8,6 +8,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.backup.ArchiveFollower;
 import io.balsa.kv.backup.ArchiveReplay;
 import io.balsa.kv.backup.ArchivedState;
+import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.backup.Moment;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.maintenance.snapshot.StateSource;
@@ -116,7 +117,8 @@ final class SecondSite {
       StandbyPosition start = recording.state.standby().orElseThrow();
       try (KvStateMachine scratch = Recording.emptyState()) {
         var replay = new ArchiveReplay(oracle.archive.read(parent), scratch, point -> {});
-        var follower = new ArchiveFollower(replay, start, this::send);
+        int commandBytes = random.nextBoolean() ? FollowedBatch.BYTES : 1 << random.nextInt(8, 14);
+        var follower = new ArchiveFollower(replay, start, commandBytes, this::send);
         while (isFollowing && random.nextInt(10) > 0) {
           poll(follower);
         }
@@ -143,6 +145,9 @@ final class SecondSite {
 
   /** Blocks until the standby has the changes or is promoted. A copy arrives later. */
   private void send(FollowedChanges changes) {
+    if (changes.getStagedCount() > 0) {
+      run.reach("archived events staged");
+    }
     if (random.nextInt(12) == 0) {
       run.after(random.nextLong(10 * MILLI), this::cutPower);
     }

@@ -4,10 +4,13 @@ import static io.balsa.raft.testkit.world.World.MILLI;
 
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.backup.FollowedBatch;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.LeaseLeasesRequest;
 import io.balsa.kv.proto.LeaseLeasesResponse;
 import io.balsa.kv.proto.LeaseStatus;
+import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.command.CommandDone;
 import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.simulator.client.SimClient;
@@ -16,7 +19,9 @@ import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -71,7 +76,9 @@ final class Feeder {
     long last = Math.min(source.history().revision(), applied + random.nextInt(1, 12));
     if (last > applied) {
       long compacted = random.nextInt(6) == 0 ? random.nextLong(applied) : 0;
-      follow(revisions(applied + 1, last).setCompacted(compacted), this::copyRevisions);
+      Deque<FollowedChanges.Builder> commands = inPieces(applied + 1, last);
+      commands.getLast().setCompacted(compacted);
+      followAll(commands);
     } else if (source.isBlocked()) {
       copyLeasesAndUsers(revision -> promote(applied));
     } else if (random.nextBoolean()) {
@@ -79,6 +86,33 @@ final class Feeder {
     } else {
       endRound();
     }
+  }
+
+  /** Cuts revisions into fragments, and these into commands, at other places in each call. */
+  private Deque<FollowedChanges.Builder> inPieces(long first, long last) {
+    Deque<FollowedChanges.Builder> commands = new ArrayDeque<>();
+    FollowedBatch batch = new FollowedBatch(1 << random.nextInt(8, 14), commands::add);
+    WatchResponse.Builder response = WatchResponse.newBuilder();
+    for (long revision = first; revision <= last; revision++) {
+      for (Event event : source.history().events(revision)) {
+        response.addEvents(event);
+        if (random.nextBoolean()) {
+          batch.add(response.setFragment(true).build());
+          response.clear();
+        }
+      }
+    }
+    batch.add(response.build());
+    batch.send();
+    return commands;
+  }
+
+  private void followAll(Deque<FollowedChanges.Builder> commands) {
+    FollowedChanges.Builder next = commands.remove();
+    if (next.getStagedCount() > 0) {
+      run.reach("followed events staged");
+    }
+    follow(next, commands.isEmpty() ? this::copyRevisions : applied -> followAll(commands));
   }
 
   private FollowedChanges.Builder revisions(long first, long last) {

@@ -15,6 +15,9 @@ import io.balsa.kv.simulator.run.Phase;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.store.StoreCursor;
+import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import java.util.HashSet;
@@ -121,6 +124,11 @@ final class StandbyOracle implements CallOracle, MemberListener, History.Listene
           PROMOTION,
           "lease %x is missing",
           lease.id());
+    }
+    Tables.Span staged = Tables.allStaged();
+    try (StoreSnapshot rows = state.retain().snapshot();
+        StoreCursor cursor = rows.uncachedCursor(staged.fromKey(), staged.toKey())) {
+      run.check(!cursor.next(), FOLLOWS, "staged events outlast the promotion");
     }
     leases.promiseAll();
   }
