@@ -15,13 +15,12 @@ import java.util.Optional;
  */
 record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDiagnosticMXBean jvm)
     implements HeapSizer.Heap {
-  /** The default size. The collection of a larger heap could take as long as an election timeout. */
-  private static final long HEAP_BYTES_MAX = 512L << 20;
+  
 
   private static final String FREE_PERCENT_MIN = "MinHeapFreeRatio";
   private static final String FREE_PERCENT_MAX = "MaxHeapFreeRatio";
 
-  /** Returns nothing if the heap is large or fixed, or if the operator has chosen another collector or the share of free space. */
+  /** Returns nothing if the heap is fixed or has a large base, or if the operator has chosen another collector or the share of free space. */
   static Optional<SerialHeap> ofJvm() {
     var young =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
@@ -33,7 +32,7 @@ record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDia
             .findAny();
     long initialBytes = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getInit();
     boolean isFixed = initialBytes >= JvmHeap.bytesMax();
-    if (young.isEmpty() || old.isEmpty() || isFixed || JvmHeap.bytesMax() > HEAP_BYTES_MAX) {
+    if (young.isEmpty() || old.isEmpty() || isFixed || JvmHeap.baseBytes() > HeapSizer.BASE_BYTES_MAX) {
       return Optional.empty();
     }
     var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);

@@ -7,11 +7,13 @@ import java.util.stream.Collectors;
 /**
  * Divides a member's memory among all its caches, queues and clients (decision 37). All sizes are bytes. Immutable.
  *
- * @param heapBytes the heap that the member may use; the caches outside the heap grow with it
+ * @param heapBytes the heap that the member may use
+ * @param baseBytes the part of the heap that sizes the caches and queues, also those outside the heap. They fill under any
+ *     load. The heap beyond the base only raises the limits of clients (decision 70)
  * @param commandBytes the size of the largest command
  * @param hasArchive whether the member uploads a continuous archive
  */
-public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
+public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boolean hasArchive) {
   private static final long MIB = 1 << 20;
 
   /** The live objects of an idle member. */
@@ -20,17 +22,20 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
   /** With less to share, a member couldn't serve a few dozen clients. */
   private static final long SHARED_BYTES_MIN = 4 * MIB;
 
-  /** The plan of a member with the default heap and the default limit for requests. */
+  /** The plan of a member with a heap of 512 MiB and the default limit for requests. */
   public static final MemoryPlan DEFAULT = new MemoryPlan(512 * MIB, 1600 << 10);
 
-  /** A user of the heap. It gets room for some commands of the largest size, and a percentage of the remaining heap. */
+  /**
+   * A user of the heap. It gets room for some commands of the largest size, a percentage of the remaining base, and a
+   * percentage of the heap beyond the base.
+   */
   public enum Part {
-    RESPONSES(1, 18),
+    RESPONSES(1, 18, 30),
     REQUESTS(2, 8),
-    WATCHES(0, 6),
-    LEASES(0, 14),
-    CONNECTIONS(0, 8),
-    CALLS(0, 9),
+    WATCHES(0, 6, 6),
+    LEASES(0, 14, 8),
+    CONNECTIONS(0, 8, 8),
+    CALLS(0, 9, 9),
     RAFT_INBOX(1, 2),
     /** Raft's entry cache, which includes the entries that wait for the disk. */
     LOG_ENTRIES(1, 6),
@@ -43,10 +48,13 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
 
     private final int commands;
     private final int percent;
+private final int percentBeyondBase;
 
-    Part(int commands, int percent) {
+    Part(int commands, int percent) { this(commands, percent, 0); }
+
+Part(int commands, int percent, int percentBeyondBase) {
       this.commands = commands;
-      this.percent = percent;
+      this.percent = percent; this.percentBeyondBase = percentBeyondBase;
     }
   }
 
@@ -61,9 +69,9 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
     }
   }
 
-  /** The plan of a member without an archive. */
+  /** The plan of a member without an archive, whose whole heap is the base. */
   public MemoryPlan(long heapBytes, int commandBytes) {
-    this(heapBytes, commandBytes, false);
+    this(heapBytes, heapBytes, commandBytes, false);
   }
 
   private static long sharedBytes(long heapBytes, int commandBytes, boolean hasArchive) {
@@ -92,7 +100,7 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
 
   /** The heap for entries that wait for the archive. */
   public int archiveBufferBytes() {
-    return archiveBufferBytes(heapBytes);
+    return archiveBufferBytes(baseBytes);
   }
 
   private static long snapshotBytes(long heapBytes) {
@@ -100,8 +108,9 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
   }
 
   public long bytes(Part part) {
-    return (long) part.commands * commandBytes
-        + sharedBytes(heapBytes, commandBytes, hasArchive) / 100 * part.percent;
+    long shared = sharedBytes(heapBytes, commandBytes, hasArchive);
+long base = Math.min(shared, sharedBytes(baseBytes, 0, false));
+return (long) part.commands * commandBytes + base / 100 * part.percent + (shared - base) / 100 * part.percentBeyondBase;
   }
 
   /** The heap for the chunks of the snapshots that are being sent or received. */
@@ -123,12 +132,12 @@ public record MemoryPlan(long heapBytes, int commandBytes, boolean hasArchive) {
   }
 
   public long blockCacheBytes() {
-    return Math.max(4 * MIB, Math.min(128 * MIB, (heapBytes - 32 * MIB) / 3));
+    return Math.max(4 * MIB, Math.min(128 * MIB, (baseBytes - 32 * MIB) / 3));
   }
 
   /** The smallest container, which has a heap of 32 MiB, has hardly any memory to spare. */
   public long valueCacheBytes() {
-    return Math.max(MIB, (heapBytes - 32 * MIB) / 5);
+    return Math.max(MIB, (baseBytes - 32 * MIB) / 5);
   }
 
   /** The memory outside the heap, without the JVM itself. Network buffers hold copies of requests and responses. */

@@ -19,7 +19,10 @@ public final class MemoryBudget {
   /** The maximum size of a small reservation. */
   public static final long SMALL_BYTES = 64 << 10;
 
-  public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4);
+  /** The size of a message must fit into an {@code int}, with room for its envelope. */
+private static final long MESSAGE_BYTES_MAX = 2000L << 20;
+
+public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4);
 
   private final long bytesMax;
 
@@ -53,7 +56,7 @@ public final class MemoryBudget {
 
   /** Returns the limit for results that are created first, and then {@linkplain Reservation#tryOverdraw reserved}. */
   public synchronized ResultMemory spare() {
-    return ResultMemory.of(Math.max(0, bytesMax - used) + overdraftMax - overdraft);
+    return ResultMemory.of(Math.min(MESSAGE_BYTES_MAX, Math.max(0, bytesMax - used) + overdraftMax - overdraft));
   }
 
   /** Whether the budget is full, and more than half of the overdraft is in use. */
@@ -69,7 +72,10 @@ public final class MemoryBudget {
     return bytesMax;
   }
 
-  /** The reserved bytes. May exceed the budget, because some memory can be measured only after its allocation. */
+  /** The most memory that a single message can get. */
+public long messageBytesMax() { return Math.min(bytesMax, MESSAGE_BYTES_MAX); }
+
+/** The reserved bytes. May exceed the budget, because some memory can be measured only after its allocation. */
   public synchronized long used() {
     return used;
   }

@@ -46,8 +46,8 @@ public final class ResponseMemory {
     if (needed <= Math.max(reserved, MemoryBudget.SMALL_BYTES)) {
       return true;
     }
-    if (needed > budget.bytesMax()) {
-      throw new ResponseTooLargeException(budget.bytesMax() / copies);
+    if (needed > budget.messageBytesMax()) {
+      throw new ResponseTooLargeException(budget.messageBytesMax() / copies);
     }
     return tryExtend(Math.min(needed + needed / 4, budget.bytesMax())) || tryExtend(needed);
   }

@@ -18,7 +18,7 @@ final class MemoryPlanTest {
   void partsFitIntoEveryHeap(boolean hasArchive) {
     // With -Xmx32m, the JVM reports a heap of 30.9 MiB.
     for (long heap = 30 * MIB; heap <= 8192L * MIB; heap += MIB) {
-      MemoryPlan plan = new MemoryPlan(heap, COMMAND_BYTES, hasArchive);
+      MemoryPlan plan = new MemoryPlan(heap, heap, COMMAND_BYTES, hasArchive);
       assertThat(plan.heapBytesPlanned()).isLessThan(heap);
       assertThat(plan.offHeapBytes()).isLessThan(heap);
       assertThat(Part.values()).allMatch(part -> plan.bytes(part) > 0);
@@ -50,4 +50,14 @@ final class MemoryPlanTest {
             "a heap of 32.0 MiB is at least 53.0 MiB too small for requests of 10.0 MiB")
         .hasMessageContaining("reduce --max-request-bytes");
   }
+
+@Test void heapBeyondTheBaseRaisesLimitsButEnlargesNoCache() {
+MemoryPlan small = new MemoryPlan(1024L * MIB, 512 * MIB, COMMAND_BYTES, false);
+MemoryPlan large = new MemoryPlan(16_384L * MIB, 512 * MIB, COMMAND_BYTES, false);
+
+assertThat(large.bytes(Part.RESPONSES)).isGreaterThan(2048L * MIB);
+assertThat(large.heapBytesPlanned()).isLessThan(large.heapBytes());
+assertThat(large.valueCacheBytes()).isEqualTo(MemoryPlan.DEFAULT.valueCacheBytes());
+assertThat(List.of(Part.RANGE_CACHE, Part.VERSION_CACHE, Part.LOG_ENTRIES)).allMatch(part -> large.bytes(part) == small.bytes(part));
+}
 }

@@ -20,7 +20,7 @@ final class LauncherLimitsTest {
   private static final long JVM_BYTES = 64 << 20;
 
   private static final Pattern FUNCTIONS =
-      Pattern.compile("^(fail|heap_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
+      Pattern.compile("^(fail|memory_limit|heap_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void heapLeavesMemoryForTheRestOfTheProcess() throws IOException {
@@ -32,7 +32,7 @@ final class LauncherLimitsTest {
                 "heap_within " + mib(1024),
                 "heap_within " + mib(256),
                 "heap_within " + mib(128)))
-        .containsExactly("512m", "512m", "512m", "368m", "80m", "32m");
+        .containsExactly("512m", "16384m", "752m", "368m", "80m", "32m");
     assertThat(outputs("heap_within ''", "heap_within " + mib(64)))
         .containsExactly(
             "512m",
@@ -42,14 +42,35 @@ final class LauncherLimitsTest {
   /** The script chooses only the heap; the plan derives everything else from it. */
   @Test
   void memoryPlanFitsIntoTheContainer() throws IOException {
-    for (long limit : new long[] {128, 192, 256, 512, 1024, 1408, 2048}) {
+    for (long limit : new long[] {128, 192, 256, 512, 1024, 1408, 2048, 24_576}) {
       long heap = Long.parseLong(outputs("heap_within " + mib(limit))[0].replace("m", "")) << 20;
-      MemoryPlan plan = new MemoryPlan(heap, MemoryPlan.DEFAULT.commandBytes());
+      MemoryPlan plan = new MemoryPlan(heap, Math.min(heap, 512 << 20), MemoryPlan.DEFAULT.commandBytes(), false);
       assertThat(heap + plan.offHeapBytes() + JVM_BYTES).isLessThanOrEqualTo(limit << 20);
     }
   }
 
-  private static String mib(long size) {
+  @Test void limitIsTheLowestOfTheMachineAndAllEnclosingControlGroups(@TempDir Path dir) throws IOException {
+String call = "memory_limit '%s/proc' '%s/groups'".formatted(dir, dir);
+assertThat(outputs(call)).isEmpty();
+
+write(dir.resolve("proc/meminfo"), "MemTotal:    1000 kB");
+write(dir.resolve("proc/self/cgroup"), "4:memory:/not/mounted\n0::/slice/unit");
+write(dir.resolve("groups/slice/unit/memory.max"), "max");
+assertThat(outputs(call)).containsExactly("1024000");
+
+write(dir.resolve("groups/slice/memory.max"), "9000");
+assertThat(outputs(call)).containsExactly("9000");
+
+write(dir.resolve("groups/memory/memory.limit_in_bytes"), "8000");
+assertThat(outputs(call)).containsExactly("8000");
+}
+
+private static void write(Path file, String lines) throws IOException {
+Files.createDirectories(file.getParent());
+Files.writeString(file, lines + "\n");
+}
+
+private static String mib(long size) {
     return String.valueOf(size << 20);
   }
 

@@ -11,8 +11,14 @@ public final class JvmHeap {
     return Runtime.getRuntime().maxMemory();
   }
 
+  /** Returns the {@linkplain MemoryPlan#baseBytes base} of the heap, which {@code bin/balsa} sets if it chooses a large heap. */
+  public static long baseBytes() {
+    Long mib = Long.getLong("balsa.baseHeapMiB");
+    return mib == null ? bytesMax() : Math.min(mib << 20, bytesMax());
+  }
+
   /** Returns the state's settings for a tool that has its JVM to itself, and receives no requests. */
   public static KvStateConfig stateOfTool() {
-    return KvStateConfig.of(new MemoryPlan(bytesMax(), 0), -1);
+    return KvStateConfig.of(new MemoryPlan(baseBytes(), 0), -1);
   }
 }

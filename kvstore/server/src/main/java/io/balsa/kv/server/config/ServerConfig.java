@@ -146,11 +146,7 @@ public record ServerConfig(
     requireCertificate("peer-", urls.listenPeer(), peerTls);
     int requestBytesMax = (int) flags.number("max-request-bytes", 1, REQUEST_BYTES_MAX);
     ClientPort.Settings clientPort = clientPort(flags, requestBytesMax);
-    MemoryPlan memory =
-        new MemoryPlan(
-            heapBytes(flags),
-            requestBytesMax + COMMAND_ENVELOPE_BYTES,
-            BackupFlags.hasArchive(flags));
+    MemoryPlan memory = memory(flags, requestBytesMax);
     return new ServerConfig(
         name,
         dataDir,
@@ -383,7 +379,12 @@ public record ServerConfig(
     };
   }
 
-  private static long heapBytes(Flags flags) {
+  private static MemoryPlan memory(Flags flags, int requestBytesMax) {
+ long heap = heapBytes(flags);
+ return new MemoryPlan(heap, flags.given(MEMORY).isPresent() ? heap : JvmHeap.baseBytes(), requestBytesMax + COMMAND_ENVELOPE_BYTES, BackupFlags.hasArchive(flags));
+}
+
+private static long heapBytes(Flags flags) {
     long jvm = JvmHeap.bytesMax();
     long bytes = flags.given(MEMORY).map(size -> QuotaFlags.bytes(MEMORY, size)).orElse(jvm);
     // The JVM reports a little less than -Xmx, because its collector keeps some space empty.
