@@ -14,10 +14,16 @@ public interface CallTransport {
 
   Connection connection();
 
+/** Whether authentication is enabled, but no call on this call's connection has had a user yet. */
+boolean isAnonymous();
+
+/** Reports that this call has a user, so that its connection is no longer anonymous. */
+default void onUser() {}
+
   /** Returns the last value of the header with this lower-case name; null if there is none. */
   @Nullable String header(String name);
 
-  /** Returns the total length of the headers' names and values. */
+  /** Returns the memory that the headers take. */
   long headerBytes();
 
   /** Asks for further requests, which must not be delivered before {@link Dispatcher#start} has returned. */
@@ -34,7 +40,15 @@ public interface CallTransport {
   /** Receives the events of a call from its transport, one at a time. */
   interface Listener {
     /** Delivers a request that was {@linkplain #pull pulled}. */
-    void onRequest(Message request);
+    void onRequest(EncodedRequest request);
+
+default void onRequest(Message request) { onRequest(EncodedRequest.of(request)); }
+
+/**
+ * Announces input of more than {@link EncodedRequest#UNCOUNTED_BYTES}, before the transport reads it. Returns false if
+ * the input must be discarded: the call has failed, for example because it has no user.
+ */
+boolean acceptsLargeInput();
 
     /** Fails the call, because a request is malformed. */
     void fail(Throwable failure);

@@ -1,5 +1,6 @@
 package io.balsa.kv.call;
 
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
@@ -42,7 +43,17 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private volatile @Nullable Consumer<Message> receiver;
   private volatile @Nullable Runnable readyAction;
 
-  /** Written while holding the lock, which also serializes the responses. */
+  /** The memory of the latest decoded request, if it needs any. */
+private volatile MemoryBudget.@Nullable Reservation decoded;
+
+/** Set if the single request had to wait for memory. Completes when it has been decoded. */
+private volatile @Nullable CompletableFuture<Void> decoding;
+
+// Whichever of the two is set second, the thread that sets it checks that the call has a user.
+private volatile boolean isOpen;
+private volatile boolean hasLargeInput;
+
+/** Written while holding the lock, which also serializes the responses. */
   private volatile boolean isClosed;
 
   // Guarded by this. Null once the event has happened.
@@ -101,7 +112,7 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   }
 
   /** Begins to accept requests. */
-  void open() {
+  void open() { isOpen = true; identify();
     if (rpc.has(Rpc.Trait.BIDI)) {
       dispatcher.handlers().run(Empty.getDefaultInstance(), this);
     } else {
@@ -109,29 +120,64 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
     }
   }
 
-  @Override
-  public void onRequest(Message message) {
-    for (CallObserver.Events observer : observers) {
-      observer.onRequest(message);
-    }
-    run(() -> accept(message));
-  }
+  /** Tells an anonymous connection if this call has a user. Throws if the call has large input, but no user. */
+private void identify() {
+if (!transport.isAnonymous()) { return; }
+try { dispatcher.auth().requireUser(credentials); transport.onUser(); }
+catch (KvException noUser) {
+if (hasLargeInput) {
+// Clients renew their token only after the error that says so.
+throw access.kind() == Access.Kind.OPEN ? KvError.REQUEST_TOO_LARGE.exception() : noUser;
+}}
+}
 
-  private void accept(Message message) {
+@Override public boolean acceptsLargeInput() {
+hasLargeInput = true;
+if (isOpen) { run(this::identify); }
+return !isClosed;
+}
+
+@Override public void onRequest(EncodedRequest encoded) { run(() -> reserveAndAccept(encoded)); }
+
+private void reserveAndAccept(EncodedRequest encoded) {
+if (request != null || decoding != null) { throw new CallException(Code.INTERNAL, "Too many requests"); }
+int elements = encoded.elements();
+dispatcher.elements().check(rpc, elements);
+long bytes = encoded.decodedBytes(elements);
+if (Math.max(bytes, encoded.size()) > EncodedRequest.UNCOUNTED_BYTES && !acceptsLargeInput()) { return; }
+if (bytes <= EncodedRequest.UNCOUNTED_BYTES || decodedMemory().tryExtend(bytes)) { accept(encoded); }
+else if (encoded.isUnreserved() || rpc.has(Rpc.Trait.BIDI)) {
+dispatcher.memory().rejections().add(Reason.TOO_MANY_LARGE_REQUESTS);
+throw KvError.TOO_MANY_REQUESTS.exception();
+} else {
+Executor thread = Objects.requireNonNullElse(loop(), Runnable::run);
+decoding = decodedMemory().exchange(bytes).thenRunAsync(() -> run(() -> accept(encoded)), thread);
+}
+}
+
+private MemoryBudget.Reservation decodedMemory() {
+MemoryBudget.Reservation current = decoded;
+if (current == null) {
+current = dispatcher.memory().decodedRequests().open();
+decoded = current;
+onEnd(current::close);
+}
+return current;
+}
+
+private void accept(EncodedRequest encoded) {
+Message message = encoded.decode(rpc.has(Rpc.Trait.WRITE));
+for (CallObserver.Events observer : observers) { observer.onRequest(message); }
     dispatcher.checkRequest(this, message);
     Consumer<Message> stream = receiver;
     if (stream != null) {
       stream.accept(message);
-    } else if (request == null) {
-      request = message;
-    } else {
-      throw new CallException(Code.INTERNAL, "Too many requests");
-    }
+    } else { request = message; }
   }
 
   @Override
   public void onHalfClose() {
-    run(rpc.has(Rpc.Trait.BIDI) ? takeHalfCloseAction() : this::handleSingleRequest);
+    CompletableFuture<Void> pending = decoding; if (pending != null) { after(pending, this::handleSingleRequest); } else { run(rpc.has(Rpc.Trait.BIDI) ? takeHalfCloseAction() : this::handleSingleRequest); }
   }
 
   private synchronized Runnable takeHalfCloseAction() {
@@ -166,7 +212,9 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   }
 
   @Override
-  public void pull(int requests) {
+  public void pull(int requests) { MemoryBudget.Reservation previous = decoded;
+if (previous != null) { previous.set(0); // The handler is done with the previous request.
+}
     transport.pull(requests);
   }
 

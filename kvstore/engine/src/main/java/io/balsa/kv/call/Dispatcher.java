@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   headers         memory for headers, readiness (may wait), leader, learner, token applied (may wait)
- *   each request    learner, user and permission, rate limit
+ *   each request    elements, memory for decoding (may wait), learner, user and permission, rate limit
  *   half-close      user and permission again, before the handler receives a single request
  *   each response   permission, for reads
  * </pre>
@@ -40,11 +40,10 @@ public record Dispatcher(
     BooleanSupplier isLearner,
     Authenticator auth,
     Consumer<ClientId> rateLimit,
-    ClientMemory memory,
+    ClientMemory memory, ElementLimit elements,
     List<CallObserver> observers,
     RaftRuntime runtime) {
-  /** Smaller headers reserve no memory, because they need no more than the call itself. */
-  private static final int UNCOUNTED_HEADER_BYTES = 16 << 10;
+  
 
   /** Starts a call whose headers have arrived. The transport must report its events to the result. */
   public CallTransport.Listener start(Rpc rpc, CallTransport transport) {
@@ -64,8 +63,8 @@ public record Dispatcher(
 
   /** Headers stay in memory until the call ends. */
   private void reserveHeaders(DispatchedCall call, long bytes) {
-    if (bytes > UNCOUNTED_HEADER_BYTES) {
-      MemoryBudget.Reservation headers = memory.requests().open();
+    if (bytes > EncodedRequest.UNCOUNTED_BYTES && call.acceptsLargeInput()) {
+      MemoryBudget.Reservation headers = memory.headers().open();
       call.onEnd(headers::close);
       if (!headers.tryExtend(bytes)) {
         throw new CallException(

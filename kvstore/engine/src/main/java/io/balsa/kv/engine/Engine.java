@@ -223,7 +223,7 @@ public final class Engine {
         context::isLearner,
         auth.authenticator(),
         rates::admit,
-        context.memory(),
+        context.memory(), new ElementLimit(config.memory(), config.txnOpsMax()),
         Stream.concat(Stream.of(timers), observers.stream()).toList(),
         context.runtime());
   }

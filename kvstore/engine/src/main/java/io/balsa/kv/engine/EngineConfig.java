@@ -15,6 +15,8 @@ import io.balsa.raft.model.RaftConfig;
 public interface EngineConfig {
   RaftConfig raft();
 
+MemoryPlan memory();
+
   RequestRouter.Limits requestLimits();
 
   /** The maximum number of operations in a transaction. */

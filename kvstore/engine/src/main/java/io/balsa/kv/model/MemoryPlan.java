@@ -32,8 +32,14 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   public enum Part {
     RESPONSES(1, 18, 30),
     REQUESTS(2, 8),
+/** What requests take beyond their size on the wire: their objects, and their decompressed bytes. */
+DECODED_REQUESTS(0, 2, 6),
+HEADERS(0, 1, 1),
     WATCHES(0, 6, 6),
-    LEASES(0, 14, 8),
+    LEASES(0, 10, 8),
+/** Users, roles and permissions. */
+USERS(0, 2, 1),
+TOKENS(0, 1, 1),
     CONNECTIONS(0, 8, 8),
     CALLS(0, 9, 9),
     RAFT_INBOX(1, 2),
@@ -43,7 +49,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     SEND_QUEUES(1, 4),
     APPLY_BATCH(1, 1),
     WATCH_QUEUE(0, 2),
-    RANGE_CACHE(0, 14),
+    RANGE_CACHE(0, 13),
     VERSION_CACHE(0, 6);
 
     private final int commands;

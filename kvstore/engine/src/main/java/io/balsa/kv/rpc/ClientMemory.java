@@ -8,11 +8,14 @@ import io.balsa.kv.model.MemoryPlan.Part;
  *
  * @param responses the budget for responses that are being created or sent
  * @param requests the budget for large requests that are being received or processed
+ * @param decodedRequests the budget for what requests take beyond their size on the wire. Separate, because a request
+ *     keeps its part of {@code requests} while it waits for this one
+ * @param headers the budget for large headers, which arrive before their user is known
  * @param leases the budget for the deadlines of leases, which the leader keeps
  */
 public record ClientMemory(
     MemoryBudget responses,
-    MemoryBudget requests,
+    MemoryBudget requests, MemoryBudget decodedRequests, MemoryBudget headers,
     MemoryBudget watches,
     MemoryBudget leases,
     ClientRejections rejections) {
@@ -24,10 +27,14 @@ public record ClientMemory(
           MemoryBudget.UNLIMITED,
           new ClientRejections());
 
-  public static ClientMemory of(MemoryPlan plan) {
+  /** Gives decoded requests and headers as much memory as {@code requests} each. */
+public ClientMemory(MemoryBudget responses, MemoryBudget requests, MemoryBudget watches, MemoryBudget leases, ClientRejections rejections) {
+this(responses, requests, new MemoryBudget(requests.bytesMax()), new MemoryBudget(requests.bytesMax()), watches, leases, rejections); }
+
+public static ClientMemory of(MemoryPlan plan) {
     return new ClientMemory(
         new MemoryBudget(plan.bytes(Part.RESPONSES)),
-        new MemoryBudget(plan.bytes(Part.REQUESTS)),
+        new MemoryBudget(plan.bytes(Part.REQUESTS)), new MemoryBudget(plan.bytes(Part.DECODED_REQUESTS)), new MemoryBudget(plan.bytes(Part.HEADERS)),
         new MemoryBudget(plan.bytes(Part.WATCHES)),
         new MemoryBudget(plan.bytes(Part.LEASES)),
         new ClientRejections());

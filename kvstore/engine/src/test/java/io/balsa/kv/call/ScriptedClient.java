@@ -25,14 +25,14 @@ public final class ScriptedClient implements CallTransport {
   /** Receives an element each time the handler finds that the client isn't ready. */
   final BlockingQueue<Boolean> notReady = new LinkedBlockingQueue<>();
 
-  private final Map<String, String> headers;
+  private final Map<String, String> headers; private final Authenticator auth;
 
   public ScriptedClient(Dispatcher dispatcher, Rpc rpc) {
     this(dispatcher, rpc, Map.of());
   }
 
   ScriptedClient(Dispatcher dispatcher, Rpc rpc, Map<String, String> headers) {
-    this.headers = headers;
+    this.headers = headers; this.auth = dispatcher.auth();
     this.events = dispatcher.start(rpc, this);
   }
 
@@ -82,4 +82,6 @@ public final class ScriptedClient implements CallTransport {
   public void close(CallStatus status) {
     end.complete(status);
   }
+
+@Override public boolean isAnonymous() { return auth.state().enabled(); }
 }

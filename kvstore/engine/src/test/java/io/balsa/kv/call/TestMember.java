@@ -50,7 +50,7 @@ public final class TestMember implements Authenticator {
             () -> false,
             this,
             client -> {},
-            new ClientMemory(budget, budget, budget, budget, new ClientRejections()),
+            new ClientMemory(budget, budget, budget, budget, new ClientRejections()), new ElementLimit(MemoryPlan.DEFAULT, 128),
             List.of((rpc, transport) -> (status, nanos) -> outcomes.add(status)),
             runtime);
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import org.jspecify.annotations.Nullable;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.HashMap;
@@ -35,7 +36,10 @@ final class GatewayMetadata {
     return metadata;
   }
 
-  /** Like {@link #of}, and reads a token from the subprotocols. */
+  /** Returns the token that a call with these headers would have. */
+static @Nullable String token(HttpHeaders headers) { Map<String, String> metadata = of(headers); return metadata.getOrDefault(TOKEN, metadata.get("authorization")); }
+
+/** Like {@link #of}, and reads a token from the subprotocols. */
   static Map<String, String> ofWebSocket(HttpHeaders headers) {
     Map<String, String> metadata = of(headers);
     String[] protocols = headers.get(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, "").split(",", 2);

@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.balsa.kv.http.json.JsonFramer;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
@@ -67,8 +68,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private final HttpHandler handler;
   private final int bodyBytesMax;
-  private final long uncountedBytes;
-  private final Runnable onDecoded;
+  
+  private final Consumer<Object> onDecoded;
   private final MemoryBudget.Reservation memory;
   private final Deque<HttpObject> queued = new ArrayDeque<>();
 
@@ -77,6 +78,9 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private ByteBuf body = Unpooled.EMPTY_BUFFER;
   private boolean isTooLarge;
+
+/** Set if the body is too large only because the client has no user. */
+private @Nullable CallStatus refusal;
 
   /** Set while a body is being received that is a stream of requests. */
   private @Nullable JsonFramer framer;
@@ -98,10 +102,10 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private HttpConnection(
       HttpHandler handler,
       int bodyBytesMax,
-      long uncountedBytes,
+      
       MemoryBudget requests,
-      Runnable onDecoded) {
-    this.uncountedBytes = uncountedBytes;
+      Consumer<Object> onDecoded) {
+    
     this.onDecoded = onDecoded;
     this.memory = requests.open();
     this.handler = handler;
@@ -110,45 +114,46 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   /**
    * Like {@link #addTo}, for the channel of an HTTP/2 stream, whose input is already decoded.
-   *
-   * @param uncountedBytes the size up to which a body reserves no memory
    */
   public static void addToStream(
       ChannelPipeline pipeline,
       HttpHandler handler,
       int bodyBytesMax,
-      int uncountedBytes,
+      
       MemoryBudget requests) {
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS),
-        new HttpConnection(handler, bodyBytesMax, uncountedBytes, requests, () -> {}));
+        new HttpConnection(handler, bodyBytesMax, requests, part -> {}));
   }
 
   /** Adds the HTTP/1.1 handlers to a connection. {@code requests} limits the memory of all large requests. */
   public static void addTo(
       ChannelPipeline pipeline, HttpHandler handler, int bodyBytesMax, MemoryBudget requests) {
-    IncompleteHeaders incomplete = new IncompleteHeaders(requests);
+    IncompleteHeaders incomplete = IncompleteHeaders.ofHttp1(ClientSession.of(pipeline.channel()).headers());
     pipeline
         .addLast(incomplete)
         .addLast(new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS))
         .addLast(new BinaryInputCheck())
-        .addLast(new HttpServerCodec(decoderConfig()))
+        .addLast(new HttpServerCodec(decoderConfig(incomplete)))
         .addLast(new HttpServerKeepAliveHandler())
         .addLast(
             new HttpConnection(
-                handler, bodyBytesMax, MemoryBudget.SMALL_BYTES, requests, incomplete::onDecoded));
+                handler, bodyBytesMax, requests, incomplete::onPart));
   }
 
   /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
-  private static HttpDecoderConfig decoderConfig() {
-    return new HttpDecoderConfig()
+  private static HttpDecoderConfig decoderConfig(IncompleteHeaders incomplete) { return new HttpDecoderConfig().setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory(), incomplete)).setTrailersFactory(counting(DefaultHttpHeadersFactory.trailersFactory(), incomplete))
         .setMaxInitialLineLength(HEADER_BYTES_MAX)
         .setMaxHeaderSize(HEADER_BYTES_MAX)
         .setAllowDuplicateContentLengths(true) // Only equal ones.
         .setStrictLineParsing(false);
   }
 
-  @Override
+  private static DefaultHttpHeadersFactory counting(DefaultHttpHeadersFactory headers, IncompleteHeaders incomplete) {
+return headers.withNameValidator(name -> { incomplete.onHeader(); headers.getNameValidator().validateName(name); });
+}
+
+@Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     startRequestTimeout(ctx);
   }
@@ -183,7 +188,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    onDecoded.run();
+    onDecoded.accept(message);
     if (!(message instanceof HttpObject part) || isClosing) {
       ReferenceCountUtil.release(message);
     } else if (isPaused() || !queued.isEmpty()) {
@@ -233,7 +238,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       reject(ctx, HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    head = request;
+    head = request; refusal = null;
     isTooLarge = framer == null && HttpUtil.getContentLength(request, -1L) > bodyBytesMax;
     if (HttpUtil.is100ContinueExpected(request)) {
       if (isTooLarge) {
@@ -256,12 +261,13 @@ public final class HttpConnection extends ChannelDuplexHandler {
    */
   private boolean reserveBody(ChannelHandlerContext ctx, HttpContent content) {
     long received = body.readableBytes() + content.content().readableBytes();
-    if (received <= uncountedBytes || received > bodyBytesMax || isTooLarge) {
+    if (received <= EncodedRequest.UNCOUNTED_BYTES || received > bodyBytesMax || isTooLarge) {
       return true;
     }
     HttpRequest request = head;
-    long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
-    long needed = BODY_COPIES * (announced < 0 ? bodyBytesMax : Math.min(announced, bodyBytesMax));
+    if (request != null && ClientSession.of(ctx.channel()).isAnonymous()) { identify(ctx, request); return false; } long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
+    long estimate = received <= MemoryBudget.SMALL_BYTES ? received : bodyBytesMax;
+long needed = BODY_COPIES * Math.min(announced < 0 ? estimate : announced, bodyBytesMax);
     if (memory.tryExtend(needed)) {
       return true;
     }
@@ -270,7 +276,17 @@ public final class HttpConnection extends ChannelDuplexHandler {
     return false;
   }
 
-  private void onMemory(ChannelHandlerContext ctx) {
+  /** Pauses the input until the request's token is verified. Without a user, the body is then discarded. */
+private void identify(ChannelHandlerContext ctx, HttpRequest request) {
+awaitsMemory = true;
+String token = GatewayMetadata.token(request.headers());
+var unused = ClientSession.of(ctx.channel()).identify(token).whenCompleteAsync((identified, failure) -> {
+if (failure != null) { isTooLarge = true; refusal = CallStatus.of(failure); }
+onMemory(ctx);
+}, ctx.executor());
+}
+
+private void onMemory(ChannelHandlerContext ctx) {
     awaitsMemory = false;
     if (!isClosing) {
       // The client couldn't send while it waited, and the timeout may have expired in the meantime.
@@ -325,7 +341,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
       memory.set(0);
       if (reader != null && current != null) {
         current.setBodyReader(null);
-        reader.onTooLarge(bodyBytesMax);
+        reader.onTooLarge(refusal == null ? bodyBytesMax : EncodedRequest.UNCOUNTED_BYTES);
       }
       return;
     }
@@ -364,7 +380,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
         .setOption(
             ChannelOption.ALLOW_HALF_CLOSURE,
             exchange.isGetOrHead() && !exchange.isWebSocketRequest());
-    if (isTooLarge) {
+    if (refusal != null) { exchange.refuseBody(refusal); } else if (isTooLarge) {
       exchange.respond(
           HttpReply.text(
               HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,

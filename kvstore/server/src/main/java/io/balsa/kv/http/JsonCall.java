@@ -41,13 +41,13 @@ abstract class JsonCall implements CallTransport {
   final ByteBufAllocator alloc;
   private final JsonGateway gateway;
   private final ApiServices.Prototypes prototypes;
-  private final Connection connection;
+  private final Connection connection; private final ClientSession session;
   private final Map<String, String> headers;
   private final Executor tasks;
   private final AtomicInteger unsentResponses = new AtomicInteger();
   private final Queue<JsonBody> input = new ArrayDeque<>();
   private @Nullable Listener listener;
-  private @Nullable Message nextRequest;
+  private @Nullable EncodedRequest nextRequest;
   private @Nullable Object singleResponse;
   private int pulledRequests;
   private boolean hasDelivered;
@@ -65,7 +65,7 @@ abstract class JsonCall implements CallTransport {
     this.alloc = exchange.alloc();
     // A certificate identifies no user here, because browsers present it for every page.
     this.connection = new Connection(exchange.client(), null, null, null, RESPONSE_COPIES);
-    this.headers = headers;
+    this.headers = headers; this.session = exchange.session();
     this.tasks = MoreExecutors.newSequentialExecutor(gateway.threads());
   }
 
@@ -116,7 +116,7 @@ abstract class JsonCall implements CallTransport {
   /** Accepts a sequence of JSON objects. A call with a single request ignores further ones. */
   final void receive(byte[] json) {
     if (!isHalfClosed && !isClosed) {
-      input.add(new JsonBody(json, prototypes.request()));
+      input.add(new JsonBody(json, prototypes.request(), count -> gateway.dispatcher().elements().check(rpc, count)));
     }
     deliver();
   }
@@ -124,7 +124,7 @@ abstract class JsonCall implements CallTransport {
   private void deliver() {
     while (listener != null && !isClosed) {
       parseNext();
-      Message request = nextRequest;
+      EncodedRequest request = nextRequest;
       if (request == null) {
         onInputConsumed();
       }
@@ -144,7 +144,7 @@ abstract class JsonCall implements CallTransport {
   private void parseNext() {
     while (nextRequest == null && !input.isEmpty()) {
       try {
-        nextRequest = input.element().next().orElse(null);
+        nextRequest = input.element().next().map(EncodedRequest::of).orElse(null);
       } catch (InvalidProtocolBufferException e) {
         CallException invalid =
             new CallException(Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
@@ -157,11 +157,11 @@ abstract class JsonCall implements CallTransport {
       }
       if (nextRequest == null) {
         input.remove();
-      } else if (nextRequest.getSerializedSize() > gateway.messageBytesMax()) {
+      } else if (nextRequest.size() > gateway.messageBytesMax()) {
         throw new CallException(
             Code.RESOURCE_EXHAUSTED,
             "grpc: received message larger than max (%d vs. %d)"
-                .formatted(nextRequest.getSerializedSize(), gateway.messageBytesMax()));
+                .formatted(nextRequest.size(), gateway.messageBytesMax()));
       }
     }
   }
@@ -263,10 +263,10 @@ abstract class JsonCall implements CallTransport {
     return headers.get(name);
   }
 
-  @Override
-  public final long headerBytes() {
-    return headers.entrySet().stream()
-        .mapToLong(header -> header.getKey().length() + header.getValue().length())
-        .sum();
-  }
+  /** The HTTP connection has already reserved their memory. */
+@Override public final long headerBytes() { return 0; }
+
+@Override public final boolean isAnonymous() { return session.isAnonymous(); }
+
+@Override public final void onUser() { session.onUser(); }
 }

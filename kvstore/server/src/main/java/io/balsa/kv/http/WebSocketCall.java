@@ -25,17 +25,26 @@ import org.jspecify.annotations.Nullable;
  * contains one response.
  */
 final class WebSocketCall extends JsonCall {
-  /** The maximum size of a client's message. Such a message is so small that it needs no memory reservation. */
+  /** The maximum size of a client's message. */
   private static final int MESSAGE_BYTES_MAX = (int) MemoryBudget.SMALL_BYTES;
 
   /** The messages that wait for their task. One read can yield thousands, so the next read waits for all of them. */
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
-  /** Set before the first task is submitted. */
+  /** What each message counts in addition to its text, for its objects. */
+private static final int MESSAGE_OVERHEAD_BYTES = 64;
+
+/** The size of the messages since the handler last had received all of them. */
+private final AtomicLong unconsumedBytes = new AtomicLong();
+
+private final MemoryBudget.Reservation userMemory;
+private final MemoryBudget.Reservation anonymousMemory;
+
+/** Set before the first task is submitted. */
   private @Nullable ChannelHandlerContext context;
 
   private WebSocketCall(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {
-    super(gateway, route, exchange, GatewayMetadata.ofWebSocket(exchange.headers()));
+    super(gateway, route, exchange, GatewayMetadata.ofWebSocket(exchange.headers())); this.userMemory = gateway.dispatcher().memory().requests().open(); this.anonymousMemory = exchange.session().headers().open();
   }
 
   static void open(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {
@@ -49,7 +58,7 @@ final class WebSocketCall extends JsonCall {
 
   @Override
   void onInputConsumed() {
-    if (queuedMessages.get() == 0) {
+    if (queuedMessages.get() == 0) { if (unconsumedBytes.getAndSet(0) > EncodedRequest.UNCOUNTED_BYTES) { userMemory.set(0); anonymousMemory.set(0); }
       socket().channel().config().setAutoRead(true);
     }
   }
@@ -83,12 +92,21 @@ final class WebSocketCall extends JsonCall {
         .addListener(ChannelFutureListener.CLOSE);
   }
 
-  private static ByteBuf withoutLineBreak(ByteBuf line) {
+  @Override void end() { super.end(); userMemory.close(); anonymousMemory.close(); }
+
+private boolean tryReserve(int messageBytes) {
+long bytes = unconsumedBytes.addAndGet((long) MESSAGE_OVERHEAD_BYTES + messageBytes);
+return bytes <= EncodedRequest.UNCOUNTED_BYTES || (isAnonymous() ? anonymousMemory : userMemory).tryExtend(bytes);
+}
+
+private static ByteBuf withoutLineBreak(ByteBuf line) {
     return line.writerIndex(line.writerIndex() - 1);
   }
 
   /** Passes the connection's events from its event loop to the call's tasks. */
-  private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> {
+  private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> { private boolean isRefused;
+
+
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       context = ctx;
@@ -107,7 +125,9 @@ final class WebSocketCall extends JsonCall {
 
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame message) {
-      byte[] json = ByteBufUtil.getBytes(message.content());
+      if (!isRefused && !tryReserve(message.content().readableBytes())) { isRefused = true; close(CallStatus.of(KvError.TOO_MANY_REQUESTS)); }
+if (isRefused) { return; }
+byte[] json = ByteBufUtil.getBytes(message.content());
       queuedMessages.incrementAndGet();
       ctx.channel().config().setAutoRead(false);
       run(

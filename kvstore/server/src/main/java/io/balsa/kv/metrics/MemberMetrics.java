@@ -265,7 +265,7 @@ public final class MemberMetrics {
             "responses", memory.responses(),
             "requests", memory.requests(),
             "watches", memory.watches(),
-            "leases", memory.leases());
+            "decoded_requests", memory.decodedRequests(), "headers", memory.headers(), "leases", memory.leases());
     ofBudgets(
         "balsa_client_memory_bytes", "Memory in use for clients.", budgets, MemoryBudget::used);
     ofBudgets(

@@ -142,7 +142,7 @@ final class TcpFrontend implements Frontend {
             dispatcher,
             new MemberHealth(context, engine.gate()),
             measured);
-    ClientLimits limits = clientLimits(context);
+    ClientLimits limits = clientLimits(context, dispatcher);
     serveHttp(monitoring.secured(tls), endpoint.monitoring(), limits.forMonitoring());
     serveHttp(httpSockets, endpoint.handler(), limits);
     ClientPort port =
@@ -173,12 +173,12 @@ final class TcpFrontend implements Frontend {
     return engine.dispatcher(observers);
   }
 
-  private ClientLimits clientLimits(MemberContext context) {
+  private ClientLimits clientLimits(MemberContext context, Dispatcher dispatcher) {
     ClientLimits limits =
         ClientLimits.of(
             config.memory(),
             config.descriptors().clientConnections(),
-            context.memory(),
+            context.memory(), dispatcher.auth(),
             context.scheduler(),
             config.clientPort().messageBytesMax());
     log.info(

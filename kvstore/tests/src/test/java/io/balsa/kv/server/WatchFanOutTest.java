@@ -90,7 +90,7 @@ final class WatchFanOutTest {
             ClientLimits.of(
                 MemoryPlan.DEFAULT,
                 1000,
-                ClientMemory.UNLIMITED,
+                ClientMemory.UNLIMITED, new TestMember(),
                 Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
                 SETTINGS.messageBytesMax()));
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();

@@ -18,10 +18,11 @@ public final class JsonBody {
   private static final String WHITESPACE = " \t\r\n";
 
   private final byte[] body;
-  private final Message prototype;
+  private final Message prototype; private final IntConsumer elementLimit;
   private int position;
 
-  public JsonBody(byte[] body, Message prototype) {
+  /** @param elementLimit receives the number of a request's array elements so far, and throws if they are too many */
+public JsonBody(byte[] body, Message prototype, IntConsumer elementLimit) { this.elementLimit = elementLimit;
     this.body = body;
     this.prototype = prototype;
   }
@@ -42,7 +43,7 @@ public final class JsonBody {
       throw invalid("a request must begin with {");
     }
     try {
-      return Optional.of(RequestParser.parse(nextObject(), prototype));
+      return Optional.of(RequestParser.parse(nextObject(), prototype, elementLimit));
     } catch (CharacterCodingException e) {
       throw invalid("a request must be encoded in UTF-8");
     } catch (IOException e) {

@@ -51,15 +51,15 @@ final class RequestParser {
   }
 
   private final JsonReader json;
-  private int depth;
+  private final IntConsumer elementLimit; private int elements; private int depth;
 
-  private RequestParser(Reader text) {
+  private RequestParser(Reader text, IntConsumer elementLimit) { this.elementLimit = elementLimit;
     json = new JsonReader(text);
     json.setStrictness(Strictness.STRICT);
   }
 
-  static Message parse(Reader text, Message prototype) throws IOException {
-    return new RequestParser(text).message(prototype.newBuilderForType());
+  static Message parse(Reader text, Message prototype, IntConsumer elementLimit) throws IOException {
+    return new RequestParser(text, elementLimit).message(prototype.newBuilderForType());
   }
 
   private Message message(Message.Builder message) throws IOException {
@@ -108,8 +108,7 @@ final class RequestParser {
     }
     expect(JsonToken.BEGIN_ARRAY, "must be an array");
     json.beginArray();
-    while (json.hasNext()) {
-      Object value = value(message, field);
+    while (json.hasNext()) { elementLimit.accept(++elements); Object value = value(message, field);
       if (value != null) {
         message.addRepeatedField(field, value);
       }

@@ -1,5 +1,7 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.http.ClientSession;
+import java.util.Objects;
 import io.balsa.kv.http.IncompleteHeaders;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.server.port.ClientLimits;
@@ -36,7 +38,9 @@ final class CallGuard extends Http2FrameListenerDecorator {
   /** Is told of each decoded frame. Rare frames needn't be reported, because the next frame resets its count. */
   private final IncompleteHeaders incomplete;
 
-  private boolean hasSettings;
+  private final AtomicInteger streams = new AtomicInteger();
+
+private boolean hasSettings;
 
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
@@ -52,7 +56,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     this.connection = handler.connection();
     this.limits = limits;
     this.calls = calls;
-    this.incomplete = new IncompleteHeaders(limits.memory().requests());
+    this.incomplete = IncompleteHeaders.ofHttp2(limits.memory().headers());
     this.requests = new RequestGate(this, handler, grpc, limits);
     this.responses = new ResponseMonitor(this, handler, limits.memory().responses());
     this.http = new HttpStreams(this, handler, limits, service);
@@ -72,12 +76,14 @@ final class CallGuard extends Http2FrameListenerDecorator {
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamActive(Http2Stream stream) {
-                calls.onOpened();
+                guard.streams.incrementAndGet(); calls.onOpened();
               }
+
+@Override public void onStreamHalfClosed(Http2Stream stream) { guard.resetIfAnswered(stream); }
 
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                calls.onClosed();
+                guard.streams.decrementAndGet(); calls.onClosed();
                 guard.requests.onClosed(stream);
                 guard.http.onClosed(stream);
               }
@@ -104,7 +110,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       boolean endOfStream)
       throws Http2Exception {
     if (admit(ctx, streamId, headers, endOfStream)) {
-      listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
+      listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream); requests.onStarted(ctx, streamId);
     }
   }
 
@@ -121,7 +127,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
       throws Http2Exception {
     if (admit(ctx, streamId, headers, endOfStream)) {
       listener.onHeadersRead(
-          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream); requests.onStarted(ctx, streamId);
     }
   }
 
@@ -138,7 +144,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
     if (stream == null) {
       return true;
     }
-    if (calls.areTooMany()) {
+    if (calls.areTooMany() && !calls.makeRoom(this)) {
       cancel(ctx, stream, Reason.TOO_MANY_CALLS);
       return false;
     }
@@ -179,7 +185,27 @@ final class CallGuard extends Http2FrameListenerDecorator {
     listener.onPingAckRead(ctx, data);
   }
 
-  /** Cancels the calls that make no progress, if others need their memory. Thread-safe. */
+  /** Closes an answered call whose client keeps its side open (RFC 9113, 8.1), because the stream holds memory. */
+private void resetIfAnswered(Http2Stream stream) {
+ChannelHandlerContext ctx = context;
+if (ctx == null || !stream.state().remoteSideOpen() || http.has(stream)) { return; }
+Runnable reset = () -> { if (stream.state().remoteSideOpen()) {
+var unused = handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
+ctx.flush();
+}};
+ctx.executor().execute(reset);
+}
+
+/** Returns the number of open calls if the connection is anonymous, and otherwise 0. Thread-safe. */
+int anonymousCalls() {
+ChannelHandlerContext ctx = context;
+return ctx != null && ClientSession.of(ctx.channel()).isAnonymous() ? streams.get() : 0;
+}
+
+/** Closes the connection with all its calls. Thread-safe. */
+void abort() { ConnectionLimit.abort(Objects.requireNonNull(context).channel()); }
+
+/** Cancels the calls that make no progress, if others need their memory. Thread-safe. */
   void checkProgress() {
     ChannelHandlerContext ctx = context;
     if (ctx == null) {

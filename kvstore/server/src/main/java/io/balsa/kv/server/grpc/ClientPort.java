@@ -20,8 +20,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Serves gRPC and HTTP on the same sockets. Opened and closed once, by the thread that runs the server. */
 public final class ClientPort implements AutoCloseable {
-  /** The maximum size of a call's headers, as in etcd. */
-  private static final int HEADER_BYTES_MAX = 16 << 20;
+  
 
   /** A message may exceed the maximum request size by this amount, as in etcd. */
   private static final int ENVELOPE_BYTES = 512 * 1024;
@@ -126,7 +125,7 @@ public final class ClientPort implements AutoCloseable {
             // handshake. PrefaceDetector closes connections on which the client sends nothing.
             .handshakeTimeout(365, TimeUnit.DAYS)
             .maxInboundMessageSize(settings.messageBytesMax())
-            .maxInboundMetadataSize(HEADER_BYTES_MAX)
+            .maxInboundMetadataSize(limits.headerBytesMax())
             .maxConcurrentCallsPerConnection(settings.concurrentStreamsMax())
             .permitKeepAliveTime(settings.keepAliveMinTime().toNanos(), TimeUnit.NANOSECONDS)
             // Idle clients may ping, too, because many clients are configured to do so.

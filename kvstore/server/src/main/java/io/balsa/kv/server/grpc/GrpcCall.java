@@ -1,5 +1,7 @@
 package io.balsa.kv.server.grpc;
 
+import io.netty.util.AttributeKey;
+import io.balsa.kv.http.ClientSession;
 import com.google.protobuf.Message;
 import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.call.Connection;
@@ -25,15 +27,23 @@ import org.jspecify.annotations.Nullable;
 final class GrpcCall implements CallTransport {
   private static final Attributes.Key<Connection> CONNECTION = Attributes.Key.create("connection");
 
-  /** The few headers that this program reads. Cached, because creating a key validates its name. */
+  private static final Attributes.Key<Channel> SOCKET = Attributes.Key.create("socket");
+
+/** Hands the newest call of an anonymous connection to its {@link RequestGate}. gRPC starts it while it reads the headers. */
+static final AttributeKey<CallTransport.Listener> STARTED = AttributeKey.valueOf(GrpcCall.class, "started");
+
+/** The array of a header's name or value, and the reference to it. */
+private static final int ARRAY_BYTES = 24;
+
+/** The few headers that this program reads. Cached, because creating a key validates its name. */
   private static final Map<String, Metadata.Key<String>> KEYS = new ConcurrentHashMap<>();
 
   private final ServerCall<?, Object> call;
   private final Metadata headers;
-  private final Connection connection;
+  private final Connection connection; private final ClientSession session;
   private boolean hasSentHeaders;
 
-  private GrpcCall(ServerCall<?, Object> call, Metadata headers) {
+  private GrpcCall(ServerCall<?, Object> call, Metadata headers, ClientSession session) { this.session = session;
     this.call = call;
     this.headers = headers;
     this.connection = connection(call);
@@ -46,20 +56,19 @@ final class GrpcCall implements CallTransport {
         socket.remoteAddress() instanceof InetSocketAddress inet ? inet : null;
     Connection connection =
         new Connection(ClientId.ofPeer(name, address), address, name, socket.eventLoop(), 1);
-    return Attributes.newBuilder().set(CONNECTION, connection).build();
+    return Attributes.newBuilder().set(CONNECTION, connection).set(SOCKET, socket).build();
   }
 
   static <Q> ServerCall.Listener<Q> start(
       Dispatcher dispatcher, Rpc rpc, ServerCall<Q, Object> call, Metadata headers) {
-    CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers));
+    Channel socket = call.getAttributes().get(SOCKET);
+ClientSession session = socket == null ? ClientSession.TRUSTED : ClientSession.of(socket);
+CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers, session));
+if (socket != null && !session.hasUser()) { socket.attr(STARTED).set(events); }
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(Q request) {
-        if (request instanceof CallException malformed) {
-          events.fail(malformed);
-        } else {
-          events.onRequest((Message) request);
-        }
+        ((RequestMarshaller.Unread) request).deliverTo(events);
       }
 
       @Override
@@ -108,7 +117,7 @@ final class GrpcCall implements CallTransport {
   public long headerBytes() {
     long bytes = 0;
     for (byte[] nameOrValue : InternalMetadata.serialize(headers)) { // Copies only references.
-      bytes += nameOrValue.length;
+      bytes += nameOrValue.length + ARRAY_BYTES;
     }
     return bytes;
   }
@@ -137,4 +146,8 @@ final class GrpcCall implements CallTransport {
     Status code = Status.fromCodeValue(status.code().number());
     call.close(status.isOk() ? code : code.withDescription(status.text()), new Metadata());
   }
+
+@Override public  boolean isAnonymous() { return session.isAnonymous(); }
+
+@Override public  void onUser() { session.onUser(); }
 }

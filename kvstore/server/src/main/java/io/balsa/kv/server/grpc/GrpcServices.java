@@ -50,7 +50,7 @@ public final class GrpcServices {
       MethodDescriptor<?, R> method, Rpc rpc, Dispatcher dispatcher) {
     WireMarshaller<R> responses = new WireMarshaller<>(method.getResponseMarshaller());
     return ServerMethodDefinition.create(
-        method.toBuilder(new RequestMarshaller(method.getRequestMarshaller()), responses).build(),
+        method.toBuilder(RequestMarshaller.of(method.getRequestMarshaller()), responses).build(),
         (call, headers) -> GrpcCall.start(dispatcher, rpc, call, headers));
   }
 

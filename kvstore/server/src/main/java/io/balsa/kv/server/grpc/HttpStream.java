@@ -77,7 +77,7 @@ final class HttpStream extends AbstractChannel {
     }
     if (!config.isAutoRead()
         && !isWaiting
-        && unread.readableBytes() + data.readableBytes() > RequestGate.UNCOUNTED_BYTES) {
+        && unread.readableBytes() + data.readableBytes() > RequestGate.UNREAD_BYTES) {
       isWaiting = waitingRequests.tryAcquire();
       if (!isWaiting) {
         return false;

@@ -86,9 +86,9 @@ final class HttpStreams {
       bytes += header.getKey().length() + header.getValue().length() + HEADER_OVERHEAD_BYTES;
     }
     boolean isTooLong = bytes > HttpConnection.HEADER_BYTES_MAX;
-    MemoryBudget.Reservation memory = limits.memory().requests().open();
+    MemoryBudget.Reservation memory = limits.memory().headers().open();
     if (!isTooLong
-        && bytes > RequestGate.UNCOUNTED_BYTES
+        && bytes > EncodedRequest.UNCOUNTED_BYTES
         && !memory.tryExtend(HEADER_COPIES * bytes)) {
       memory.close();
       guard.cancel(ctx, stream, Reason.TOO_MANY_LARGE_REQUESTS);
@@ -132,7 +132,9 @@ final class HttpStreams {
     return channel != null;
   }
 
-  void onClosed(Http2Stream stream) {
+  boolean has(Http2Stream stream) { return stream.getProperty(key) != null; }
+
+void onClosed(Http2Stream stream) {
     HttpStream channel = stream.getProperty(key);
     if (channel != null) {
       // The task follows the one that reports the last write.

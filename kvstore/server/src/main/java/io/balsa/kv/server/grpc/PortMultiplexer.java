@@ -34,7 +34,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
         new HttpStreams.Service(
             pipeline ->
                 HttpConnection.addToStream(
-                    pipeline, http, bodyBytesMax, RequestGate.UNCOUNTED_BYTES, requests),
+                    pipeline, http, bodyBytesMax,  requests),
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
     this.calls = calls;

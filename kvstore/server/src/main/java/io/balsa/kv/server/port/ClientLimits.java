@@ -1,5 +1,6 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.rpc.ClientMemory;
@@ -53,7 +54,7 @@ public record ClientLimits(
   public static ClientLimits of(
       MemoryPlan plan,
       int descriptors,
-      ClientMemory memory,
+      ClientMemory memory, Authenticator auth,
       Scheduler scheduler,
       int messageBytesMax) {
     int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
@@ -63,8 +64,8 @@ public record ClientLimits(
         memory,
         scheduler,
         messageBytesMax,
-        new ConnectionLimit(connections - monitoring, memory.rejections()),
-        new ConnectionLimit(monitoring, memory.rejections()),
+        new ConnectionLimit(connections - monitoring, memory, auth),
+        new ConnectionLimit(monitoring, memory, auth),
         (int) Math.min(plan.bytes(Part.CALLS) / CALL_BYTES, Integer.MAX_VALUE),
         CANCELLATIONS_MAX,
         PROGRESS_INTERVAL);
@@ -83,7 +84,10 @@ public record ClientLimits(
         progressInterval);
   }
 
-  /** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */
+  /** The maximum size of a call's headers over HTTP/2: etcd's 16 MiB if the heap is large. They are decoded before they are counted. */
+public int headerBytesMax() { return (int) Math.max(32 << 10, Math.min(16 << 20, memory.headers().bytesMax() / 4)); }
+
+/** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */
   public int waitingRequestsMax() {
     return (int)
         Math.min(memory.requests().bytesMax() / FLOW_CONTROL_WINDOW_BYTES, Integer.MAX_VALUE);

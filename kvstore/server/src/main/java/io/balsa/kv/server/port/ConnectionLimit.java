@@ -1,5 +1,7 @@
 package io.balsa.kv.server.port;
 
+import io.balsa.kv.call.Authenticator;
+import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.netty.channel.Channel;
@@ -9,34 +11,60 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Counts the connections that one or more listening sockets accept, and closes those that exceed the limit.
- * Thread-safe.
+ * Counts the connections that one or more listening sockets accept, and closes those that exceed the limit. While
+ * authentication is enabled, a new connection replaces the oldest one without a user. Thread-safe.
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
-  private final int connectionsMax;
-  private final ClientRejections rejections;
+  /** The number of replaced connections that may still be open, because their event loops close them. */
+private static final int CLOSING_MAX = 16;
+
+private final int connectionsMax;
+  private final ClientMemory memory; private final Authenticator auth;
   private final AtomicInteger open = new AtomicInteger();
 
-  public ConnectionLimit(int connectionsMax, ClientRejections rejections) {
+  /** The connections that may still be anonymous, oldest first. Guarded by this. */
+private final Set<Channel> candidates = new LinkedHashSet<>();
+
+public ConnectionLimit(int connectionsMax, ClientMemory memory, Authenticator auth) {
     this.connectionsMax = connectionsMax;
-    this.rejections = rejections;
+    this.memory = memory; this.auth = auth;
   }
 
   public int connectionsMax() {
     return connectionsMax;
   }
 
-  @Override
+  /** Whether authentication is enabled. */
+public boolean requiresUsers() { return auth.state().enabled(); }
+
+@Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     Channel connection = (Channel) message;
-    if (open.incrementAndGet() > connectionsMax) {
-      open.decrementAndGet();
-      rejections.add(Reason.TOO_MANY_CONNECTIONS);
-      connection.unsafe().closeForcibly();
-      return;
-    }
-    connection.closeFuture().addListener(closed -> open.decrementAndGet());
-    ctx.fireChannelRead(message);
+    int surplus = open.incrementAndGet() - connectionsMax;
+if (surplus > 0) {
+memory.rejections().add(Reason.TOO_MANY_CONNECTIONS);
+if (surplus > CLOSING_MAX || !closeOldestAnonymous()) { open.decrementAndGet(); connection.unsafe().closeForcibly(); return; }
+}
+ClientSession.attach(connection, auth, memory.headers());
+    connection.closeFuture().addListener(closed -> onClosed(connection));
+ctx.fireChannelRead(message); // Assigns the event loop.
+addCandidate(connection);
   }
+
+private synchronized void addCandidate(Channel connection) { if (connection.isOpen()) { candidates.add(connection); } }
+
+private synchronized void onClosed(Channel connection) { open.decrementAndGet(); candidates.remove(connection); }
+
+private synchronized boolean closeOldestAnonymous() {
+for (Iterator<Channel> all = candidates.iterator(); all.hasNext() && requiresUsers(); ) {
+Channel oldest = all.next();
+all.remove();
+if (!ClientSession.of(oldest).hasUser()) { abort(oldest); return true; }
+}
+return false;
+}
+
+/** Closes a connection without its handlers, which would wait for the end of its calls. */
+public static void abort(Channel connection) { connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise())); }
 }

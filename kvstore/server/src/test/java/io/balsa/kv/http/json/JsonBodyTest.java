@@ -134,7 +134,7 @@ final class JsonBodyTest {
     Message user = AuthUserGetRequest.getDefaultInstance();
     assertThatThrownBy(() -> parse("{'name':1}", user)).hasMessageEndingWith("must be a string");
     byte[] latin1 = "{\"name\":\"\u00e4\"}".getBytes(StandardCharsets.ISO_8859_1);
-    assertThatThrownBy(new JsonBody(latin1, user)::next).hasMessageEndingWith("UTF-8");
+    assertThatThrownBy(new JsonBody(latin1, user, count -> {})::next).hasMessageEndingWith("UTF-8");
   }
 
   @Test
@@ -195,6 +195,6 @@ final class JsonBodyTest {
   }
 
   private static JsonBody body(String json, Message prototype) {
-    return new JsonBody(json.getBytes(StandardCharsets.UTF_8), prototype);
+    return new JsonBody(json.getBytes(StandardCharsets.UTF_8), prototype, count -> {});
   }
 }

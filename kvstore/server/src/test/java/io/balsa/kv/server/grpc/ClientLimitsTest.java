@@ -59,14 +59,11 @@ final class ClientLimitsTest {
   private final MemoryBudget responses = new MemoryBudget(8 * MIB);
   private final MemoryBudget requests = new MemoryBudget(8 * MIB);
   private final ClientRejections rejections = new ClientRejections();
-  private final ClientLimits limits =
-      new ClientLimits(
-          new ClientMemory(
-              responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections),
+  private final ClientMemory memory = new ClientMemory(responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections); private final ClientLimits limits = new ClientLimits(memory,
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           3 * MIB,
-          new ConnectionLimit(3, rejections),
-          new ConnectionLimit(3, rejections),
+          new ConnectionLimit(3, memory, new TestMember()),
+          new ConnectionLimit(3, memory, new TestMember()),
           4,
           CANCELLATIONS_MAX,
           Duration.ofMillis(50));
@@ -132,7 +129,7 @@ final class ClientLimitsTest {
     int threads = Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     ClientLimits few =
         ClientLimits.of(
-            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), limits.scheduler(), MIB);
+            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), new TestMember(), limits.scheduler(), MIB);
     assertThat(few.connections().connectionsMax()).isEqualTo(224);
     assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
   }

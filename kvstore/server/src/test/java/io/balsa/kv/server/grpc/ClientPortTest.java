@@ -55,7 +55,7 @@ final class ClientPortTest {
       ClientLimits.of(
           MemoryPlan.DEFAULT,
           1000,
-          ClientMemory.of(MemoryPlan.DEFAULT),
+          ClientMemory.of(MemoryPlan.DEFAULT), new TestMember(),
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           SETTINGS.messageBytesMax());
 

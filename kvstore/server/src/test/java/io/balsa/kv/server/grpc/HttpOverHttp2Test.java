@@ -56,7 +56,7 @@ final class HttpOverHttp2Test {
   void connect() throws Exception {
     ClientRejections rejections = new ClientRejections();
     MemoryBudget any = MemoryBudget.UNLIMITED;
-    ConnectionLimit connections = new ConnectionLimit(1, rejections);
+    ConnectionLimit connections = new ConnectionLimit(1, ClientMemory.UNLIMITED, new TestMember());
     Duration hour = Duration.ofHours(1);
     ClientLimits limits =
         new ClientLimits(

@@ -73,7 +73,7 @@ final class PacedResponseTest {
             new ClientPort.Settings(MIB, 100, never, never, never),
             List.of(new Kv().bindService(), new Backup().bindService()),
             new HttpRoutes(),
-            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, scheduler, MIB));
+            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, new TestMember(), scheduler, MIB));
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()

@@ -209,4 +209,7 @@ final class SimTransport implements CallTransport {
       onMember(this::end);
     }
   }
+
+/** Each call counts as the first one of its connection. */
+@Override public boolean isAnonymous() { return true; }
 }
