@@ -1,5 +1,7 @@
 package io.balsa.kv.auth;
 
+import io.balsa.kv.model.MemoryPlan;
+import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.command.TokenIssue;
 import io.balsa.kv.request.Feature;
@@ -15,13 +17,13 @@ public final class AuthFeature implements Feature {
   private final UserAuthenticator authenticator;
   private final AuthService service;
 
-  public AuthFeature(MemberContext context, AuthConfig config, int processors) {
+  public AuthFeature(MemberContext context, AuthConfig config, MemoryPlan plan, ClusterMemory smallest, int processors) {
     KvStateMachine state = context.state();
     Passwords passwords = new Passwords(context.runtime(), processors, config.bcryptCost());
-    this.tokens = tokens(context, config);
+    this.tokens = tokens(context, config, plan);
     this.authenticator =
         new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
-    this.service = new AuthService(context.router(), state, tokens, passwords);
+    this.service = new AuthService(context.router(), state, tokens, passwords, new UserLimit(state::auth, smallest::userBytesMax));
     state.addListener(
         new ApplyListener() {
           @Override
@@ -31,7 +33,7 @@ public final class AuthFeature implements Feature {
         });
   }
 
-  private static Tokens tokens(MemberContext context, AuthConfig config) {
+  private static Tokens tokens(MemberContext context, AuthConfig config, MemoryPlan plan) {
     if (config.jwt().isPresent()) {
       return new JwtTokens(
           config.jwt().get(), () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()));
@@ -39,7 +41,7 @@ public final class AuthFeature implements Feature {
     return new SimpleTokens(
         context.router(),
         () -> context.replica().status().appliedIndex(),
-        config.tokenTtl(),
+        config.tokenTtl(), plan.bytes(MemoryPlan.Part.TOKENS),
         context.runtime()::nanoTime,
         context.runtime()::secureRandom);
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.auth;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
@@ -54,13 +55,15 @@ import java.util.function.BiFunction;
  * Queries run after a read barrier. Handlers run on event loops and don't block.
  */
 public final class AuthService {
-  private final RequestRouter router;
+  private static final int USER_LENGTH_MAX = 1024;
+
+private final RequestRouter router;
   private final KvStateMachine state;
   private final Tokens tokens;
-  private final Passwords passwords;
+  private final Passwords passwords; private final UserLimit limit;
 
-  public AuthService(
-      RequestRouter router, KvStateMachine state, Tokens tokens, Passwords passwords) {
+  AuthService(
+      RequestRouter router, KvStateMachine state, Tokens tokens, Passwords passwords, UserLimit limit) { this.limit = limit;
     this.router = router;
     this.state = state;
     this.tokens = tokens;
@@ -116,21 +119,23 @@ public final class AuthService {
       throw KvError.AUTH_NOT_ENABLED.exception();
     }
     User user = auth.user(request.getName()).orElse(null);
+// A waiting hash outlives a cancelled call, so it must not refer to the request.
+ByteString name = user == null ? ByteString.EMPTY : user.getName();
+long revision = auth.revision();
     if (user != null && user.getOptions().getNoPassword()) {
       throw KvError.NO_PASSWORD_USER.exception();
     }
     CompletableFuture<Boolean> matches =
         user == null || user.getPassword().isEmpty()
-            ? passwords.matchesUnknownUser(request.getPassword(), call::isClosed)
-            : passwords.matches(request.getPassword(), user.getPassword(), call::isClosed);
+            ? passwords.matchesUnknownUser(call.client(), request.getPassword(), call::isClosed)
+            : passwords.matches(call.client(), request.getPassword(), user.getPassword(), call::isClosed);
     return matches.thenApply(
         matched -> {
           if (!matched) {
             throw KvError.AUTH_FAILED.exception();
           }
           return Caller.newBuilder()
-              .setUser(request.getName())
-              .setAuthRevision(auth.revision())
+              .setUserBytes(name).setAuthRevision(revision)
               .build();
         });
   }
@@ -149,30 +154,33 @@ public final class AuthService {
   }
 
   private CompletableFuture<Done> userAdd(AuthUserAddRequest request, Call call) {
-    AuthUserAddRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
+    requireShort(request.getName()); AuthUserAddRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getOptions().getNoPassword()) {
       return propose(call.command().setUserAdd(hashed));
     }
     return passwords
-        .hash(request.getPassword())
+        .hash(call.client(), request.getPassword())
         .thenApply(hash -> call.command().setUserAdd(hashed.setHashedPassword(hash)))
         .thenCompose(this::propose);
   }
 
   private CompletableFuture<Done> userChangePassword(
       AuthUserChangePasswordRequest request, Call call) {
-    AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword();
+    requireShort(request.getName()); AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getPassword().isEmpty()) {
       hashed.setHashedPassword(decodeHash(request.getHashedPassword()));
       return propose(call.command().setUserChangePassword(hashed));
     }
     return passwords
-        .hash(request.getPassword())
+        .hash(call.client(), request.getPassword())
         .thenApply(hash -> call.command().setUserChangePassword(hashed.setHashedPassword(hash)))
         .thenCompose(this::propose);
   }
 
-  /** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
+  /** A user's name is part of each login, token and command. */
+private static void requireShort(String user) { if (user.length() > USER_LENGTH_MAX) { throw KvError.REQUEST_TOO_LARGE.exception(); } }
+
+/** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
   private static String decodeHash(String base64) {
     try {
       return new String(Base64.getDecoder().decode(base64), StandardCharsets.US_ASCII);
@@ -235,14 +243,16 @@ public final class AuthService {
   }
 
   /** Answers a query after a read barrier. The permission check and the response use the same users and roles. */
-  private <T> CompletableFuture<T> query(Call call, BiFunction<AuthState, Permissions, T> reader) {
+  private <T extends Message> CompletableFuture<T> query(Call call, BiFunction<AuthState, Permissions, T> reader) {
     Caller caller = call.caller();
     return router
         .commandBarrier()
         .thenApply(
             index -> {
               AuthState auth = state.auth();
-              return reader.apply(auth, Permissions.of(auth, caller));
+              T response = reader.apply(auth, Permissions.of(auth, caller));
+if (!call.memory().tryKeep(response.getSerializedSize())) { throw KvError.TOO_MANY_REQUESTS.exception(); }
+return response;
             });
   }
 
@@ -253,8 +263,7 @@ public final class AuthService {
   }
 
   private CompletableFuture<Done> propose(KvCommand.Builder command) {
-    return router
-        .propose(command)
+    return limit.admit(command.build(), () -> router.propose(command))
         .thenApply(result -> CommandResults.of(result, CommandDone.class).getHeader())
         .thenApply(applied -> new Done(router.header(applied.getRevision()).build()));
   }

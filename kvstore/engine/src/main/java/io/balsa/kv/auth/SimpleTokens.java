@@ -1,5 +1,8 @@
 package io.balsa.kv.auth;
 
+import java.util.Comparator;
+import java.util.List;
+import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.Caller;
@@ -32,7 +35,8 @@ public final class SimpleTokens implements Tokens {
    * a snapshot never learns of the tokens that were issued before the snapshot, so clients with these tokens must
    * authenticate again. Neither the log nor a snapshot contains a usable token.
    *
-   * Each member removes a session if no client has used the session on that member within the TTL.
+   * Each member removes a session if no client has used the session on that member within the TTL. If the sessions exceed
+   * their memory, it also removes those that were unused for the longest time. Their clients authenticate again.
    *
    * A member that restarts after a crash replays the entries that its stored state lacks. As in etcd, the tokens of
    * these entries are valid again and start with a full TTL, because the log contains no times. After a clean stop,
@@ -40,15 +44,21 @@ public final class SimpleTokens implements Tokens {
    */
   private static final int SECRET_BYTES = 24;
 
+/** The heap size of a session without its user's name. */
+private static final int SESSION_BYTES = 224;
+
   private final RequestRouter router;
   private final LongSupplier appliedIndex;
-  private final long ttlNanos;
+  private final long ttlNanos; private final long bytesMax;
   private final LongSupplier nanoClock;
   private final Supplier<RandomGenerator> secureRandom;
   private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
 
   /** Expired sessions aren't removed before this time. */
   private volatile long sweepAt;
+
+/** The size of the sessions after the last sweep, and of those issued since. Used by the apply thread. */
+private long usedBytes;
 
   private static final class Session {
     final Caller caller;
@@ -67,11 +77,11 @@ public final class SimpleTokens implements Tokens {
   public SimpleTokens(
       RequestRouter router,
       LongSupplier appliedIndex,
-      Duration ttl,
+      Duration ttl, long bytesMax,
       LongSupplier nanoClock,
       Supplier<RandomGenerator> secureRandom) {
     this.secureRandom = secureRandom;
-    this.router = router;
+    this.router = router; this.bytesMax = bytesMax;
     this.appliedIndex = appliedIndex;
     this.ttlNanos = ttl.toNanos();
     this.nanoClock = nanoClock;
@@ -107,11 +117,24 @@ public final class SimpleTokens implements Tokens {
             .setAuthRevision(issue.getAuthRevision())
             .build();
     sessions.putIfAbsent(issue.getDigest(), new Session(caller, now));
-    if (now - sweepAt >= 0) {
-      sweepAt = now + ttlNanos;
-      sessions.values().removeIf(session -> now - session.lastUsed > ttlNanos);
-    }
-  }
+    usedBytes += bytesOf(caller);
+if (now - sweepAt >= 0 || usedBytes > bytesMax) { sweep(now); }
+}
+
+/** Leaves at least a quarter of the memory free, so that sweeps are rare. */
+private void sweep(long now) {
+record Use(ByteString digest, long idleNanos, long bytes) {}
+List<Use> uses = new ArrayList<>();
+sessions.forEach((digest, session) -> uses.add(new Use(digest, now - session.lastUsed, bytesOf(session.caller))));
+uses.sort(Comparator.comparingLong(Use::idleNanos));
+sweepAt = now + ttlNanos;
+usedBytes = 0;
+for (Use use : uses) {
+if (use.idleNanos > ttlNanos || usedBytes + use.bytes > bytesMax - bytesMax / 4) { sessions.remove(use.digest); } else { usedBytes += use.bytes; }
+}
+}
+
+private static long bytesOf(Caller caller) { return SESSION_BYTES + 2L * caller.getUser().length(); }
 
   @Override
   public Caller resolve(String token, AuthState auth) {

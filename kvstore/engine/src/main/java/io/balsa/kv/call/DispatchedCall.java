@@ -1,5 +1,7 @@
 package io.balsa.kv.call;
 
+import io.balsa.kv.api.KvException;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;

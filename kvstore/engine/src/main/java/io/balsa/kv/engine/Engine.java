@@ -1,5 +1,7 @@
 package io.balsa.kv.engine;
 
+import io.balsa.kv.request.ClusterMemory;
+import io.balsa.kv.call.ElementLimit;
 import io.balsa.kv.admin.AdminFeature;
 import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
@@ -100,8 +102,8 @@ public final class Engine {
     this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
-    this.auth = new AuthFeature(context, config.auth(), parts.processors());
-    LeaseFeature leases = new LeaseFeature(context, peers, config.leases());
+    ClusterMemory smallest = new ClusterMemory(context, peers, config.memory()); this.auth = new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
+    LeaseFeature leases = new LeaseFeature(context, peers, config.leases(), smallest);
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
     BackupFeature backup = new BackupFeature(context, config.backup());
@@ -110,7 +112,7 @@ public final class Engine {
     RequestValidator validator = new RequestValidator(config.txnOpsMax());
     List<Feature> own =
         List.of(
-            membership,
+            membership, smallest,
             auth,
             leases,
             watches,

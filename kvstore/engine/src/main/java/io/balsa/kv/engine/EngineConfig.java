@@ -1,5 +1,6 @@
 package io.balsa.kv.engine;
 
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.lease.LeaseConfig;

@@ -15,14 +15,22 @@ import java.util.function.Function;
 final class KeepAliveStream {
   static final int WINDOW = 128;
 
+/** So many renewals count as part of the call. A larger window needs a reservation. */
+static final int UNCOUNTED_WINDOW = 4;
+
+/** The heap size of a renewal that waits for the leader. */
+private static final int RENEWAL_BYTES = 768;
+
   private final BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
   private final Function<LeaseKeepAliveRequest, CompletableFuture<LeaseKeepAliveResponse>> renew;
 
   // The following fields are guarded by `this`.
   private final Deque<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
 
-  /** The number of further requests to accept when the client has read enough responses. */
-  private int deferredRequests;
+  /** Whether a request was pulled, but hasn't arrived yet. */
+private boolean isPulling = true;
+
+private int window = UNCOUNTED_WINDOW;
 
   private boolean isHalfClosed;
 
@@ -38,16 +46,16 @@ final class KeepAliveStream {
       Function<LeaseKeepAliveRequest, CompletableFuture<LeaseKeepAliveResponse>> renew) {
     KeepAliveStream stream = new KeepAliveStream(call, renew);
     call.receive(stream::onRequest, stream::onHalfClose);
-    call.onReady(stream::acceptDeferred);
-    call.pull(WINDOW);
+    call.onReady(stream::pullNext);
+    call.pull(1);
   }
 
   private void onRequest(LeaseKeepAliveRequest request) {
     CompletableFuture<LeaseKeepAliveResponse> renewal = renew.apply(request);
     synchronized (this) {
-      inFlight.add(renewal);
+      inFlight.add(renewal); isPulling = false;
     }
-    var unused = renewal.whenComplete((response, failure) -> sendCompleted());
+    var unused = renewal.whenComplete((response, failure) -> sendCompleted()); pullNext();
   }
 
   private synchronized void onHalfClose() {
@@ -59,25 +67,26 @@ final class KeepAliveStream {
     while (!inFlight.isEmpty() && inFlight.element().isDone()) {
       var unused = inFlight.remove().whenComplete(this::send);
     }
-    if (isHalfClosed && inFlight.isEmpty()) {
+    if (inFlight.isEmpty() && window > UNCOUNTED_WINDOW) { window = UNCOUNTED_WINDOW; call.memory().reservation().set(0); } if (isHalfClosed && inFlight.isEmpty()) {
       call.complete();
-    }
+    } else { pullNext(); }
   }
 
   /** Accepts no requests while the client doesn't read, because the transport buffers any number of unread responses. */
-  private synchronized void acceptDeferred() {
-    if (deferredRequests > 0 && call.isReady()) {
-      int accepted = deferredRequests;
-      deferredRequests = 0;
-      call.pull(accepted);
-    }
-  }
+  private synchronized void pullNext() {
+if (!isPulling && call.isReady() && (inFlight.size() < window || tryWiden())) { isPulling = true; call.pull(1); }
+}
+
+private boolean tryWiden() {
+if (window == WINDOW || !call.memory().reservation().tryExtend(2L * window * RENEWAL_BYTES)) { return false; }
+window *= 2;
+return true;
+}
 
   private void send(LeaseKeepAliveResponse response, Throwable failure) {
     if (failure == null) {
       call.send(response);
-      deferredRequests++;
-      acceptDeferred();
+      
     } else {
       call.fail(failure);
     }

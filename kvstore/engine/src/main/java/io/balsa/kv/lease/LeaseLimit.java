@@ -1,5 +1,6 @@
 package io.balsa.kv.lease;
 
+import java.util.function.LongSupplier;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.LeaseView;
@@ -21,7 +22,7 @@ final class LeaseLimit implements ApplyListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseLimit.class);
 
   private final LeaseView leases;
-  private final MemoryBudget budget;
+  private final MemoryBudget budget; private final LongSupplier clusterBytesMax;
   private final MemoryBudget.Reservation memory;
   private final AtomicBoolean isLogged = new AtomicBoolean();
 
@@ -31,8 +32,12 @@ final class LeaseLimit implements ApplyListener {
   /** Whether this member has logged that it lacks the memory for the existing leases. Used by the apply thread. */
   private boolean isShortageLogged;
 
-  /** Must be called before further commands are applied. */
-  LeaseLimit(LeaseView leases, MemoryBudget budget) {
+  /**
+ * Must be called before further commands are applied.
+ *
+ * @param clusterBytesMax the budget of the smallest member
+ */
+  LeaseLimit(LeaseView leases, MemoryBudget budget, LongSupplier clusterBytesMax) { this.clusterBytesMax = clusterBytesMax;
     this.leases = leases;
     this.budget = budget;
     this.memory = budget.open();
@@ -45,7 +50,7 @@ final class LeaseLimit implements ApplyListener {
     warnIfMemoryIsShort(newCount);
   }
 
-  /** Members with a larger heap can grant more leases than this member can manage as the leader. */
+  /** The leases may have been granted before this member joined, or before its heap was reduced. */
   private void warnIfMemoryIsShort(long newCount) {
     long leasesMax = budget.bytesMax() / LEASE_BYTES;
     if (newCount <= leasesMax) {
@@ -62,9 +67,9 @@ final class LeaseLimit implements ApplyListener {
 
   /** Returns whether another lease may be granted. */
   boolean allowsAnother() {
-    long free = budget.bytesMax() - budget.used();
+    long bytesMax = Math.min(budget.bytesMax(), clusterBytesMax.getAsLong()); long free = bytesMax - budget.used();
     if (free >= LEASE_BYTES) {
-      if (free > budget.bytesMax() / 10) {
+      if (free > bytesMax / 10) {
         isLogged.set(false);
       }
       return true;
@@ -73,7 +78,7 @@ final class LeaseLimit implements ApplyListener {
       LOG.warn(
           "rejecting new leases, because the limit of {} leases is reached. Revoke leases that aren't needed, or"
               + " increase the heap of all members (BALSA_HEAP)",
-          budget.bytesMax() / LEASE_BYTES);
+          bytesMax / LEASE_BYTES);
     }
     return false;
   }

@@ -1,5 +1,6 @@
 package io.balsa.kv.request;
 
+import io.balsa.kv.proto.peer.MemoryLimits;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
@@ -42,4 +43,7 @@ public record PeerMethod<Q extends Message, R extends Message>(
 
   public static final PeerMethod<Empty, MemberDetails> DETAILS =
       new PeerMethod<>("Details", Empty.parser(), MemberDetails.parser());
+
+/** Each side tells the other its own limits. */
+public static final PeerMethod<MemoryLimits, MemoryLimits> MEMORY_LIMITS = new PeerMethod<>("MemoryLimits", MemoryLimits.parser(), MemoryLimits.parser());
 }

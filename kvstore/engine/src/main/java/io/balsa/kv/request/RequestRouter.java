@@ -251,7 +251,9 @@ public final class RequestRouter implements AutoCloseable {
         fail(KvError.SERVER_STOPPED.exception());
         return;
       }
-      leaderTerm = retries.leaderTerm();
+      if (isCancelled()) { // The call has released the memory of its request.
+fail(KvError.REQUEST_CANCELED.exception()); return; }
+leaderTerm = retries.leaderTerm();
       var unused = attempt().whenComplete(this);
     }
 

@@ -260,7 +260,7 @@ final class CommandBatch {
       case LEASE_CHECKPOINT -> checkpoint(command.getLeaseCheckpoint());
       case MEMBER_REMOVED -> clearAlarmsOf(command.getMemberRemoved().getId());
       case TIMELINE_START -> startTimeline(command.getTimelineStart());
-      case ALARM -> applyAlarm(command.getAlarm());
+      case ALARM -> applyAlarm(alarms.requireRoomFor(command.getAlarm()));
       case AUTO_ALARM -> applyAlarm(command.getAutoAlarm());
       case SPACE_REPORT -> applySpaceReport(command.getSpaceReport());
       case DOWNGRADE -> applyDowngrade(command.getDowngrade());

@@ -1,5 +1,8 @@
 package io.balsa.kv.auth;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
+import io.balsa.kv.rpc.ClientId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
@@ -13,26 +16,28 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class PasswordsTest {
-  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  private static final ClientId CLIENT = new ClientId("", "10.0.0.1");
+
+@AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   private final Passwords passwords = new Passwords(runtime, 2, 4);
 
   private boolean matches(String password, String hash) {
-    return passwords.matches(password, ByteString.copyFromUtf8(hash), () -> false).join();
+    return passwords.matches(CLIENT, password, ByteString.copyFromUtf8(hash), () -> false).join();
   }
 
   @Test
   void passwordMatchesOnlyItsOwnHash() {
-    String hash = passwords.hash("sésame").join();
+    String hash = passwords.hash(CLIENT, "sésame").join();
     assertThat(hash).startsWith("$2a$04$").doesNotContain("same");
     assertThat(matches("sésame", hash)).isTrue();
     assertThat(matches("sesame", hash)).isFalse();
-    assertThat(passwords.hash("sésame").join()).as("salted").isNotEqualTo(hash);
+    assertThat(passwords.hash(CLIENT, "sésame").join()).as("salted").isNotEqualTo(hash);
   }
 
   @Test
   void longPasswordIsReplacedByItsDigest() throws Exception {
     String password = "a long password ".repeat(10);
-    String hash = passwords.hash(password).join();
+    String hash = passwords.hash(CLIENT, password).join();
     assertThat(matches(password, hash)).isTrue();
     byte[] digest =
         MessageDigest.getInstance("SHA-512").digest(password.getBytes(StandardCharsets.UTF_8));
@@ -42,14 +47,14 @@ final class PasswordsTest {
 
   @Test
   void emptyPasswordIsValid() {
-    String hash = passwords.hash("").join();
+    String hash = passwords.hash(CLIENT, "").join();
     assertThat(matches("", hash)).isTrue();
     assertThat(matches("x", hash)).isFalse();
   }
 
   @Test
   void passwordOfCancelledCallIsNotCompared() {
-    assertThat(passwords.matchesUnknownUser("x", () -> true))
+    assertThat(passwords.matchesUnknownUser(CLIENT, "x", () -> true))
         .failsWithin(20, TimeUnit.SECONDS)
         .withThrowableThat()
         .havingRootCause()
@@ -58,7 +63,18 @@ final class PasswordsTest {
 
   @Test
   void unknownUserAndInvalidHashMatchNoPassword() {
-    assertThat(passwords.matchesUnknownUser("x", () -> false).join()).isFalse();
+    assertThat(passwords.matchesUnknownUser(CLIENT, "x", () -> false).join()).isFalse();
     assertThat(matches("x", "not a hash")).isFalse();
   }
+
+@Test void floodOfLoginsNeitherExcludesNorDelaysAnotherClient() {
+CompletableFuture<Boolean> resume = new CompletableFuture<>();
+AtomicInteger served = new AtomicInteger();
+for (int i = 0; i < 2000; i++) { var unused = passwords.matchesUnknownUser(CLIENT, "x", () -> served.incrementAndGet() > 0 && resume.join()); }
+
+CompletableFuture<Integer> servedBefore = passwords.hash(new ClientId("", "10.0.0.2"), "x").thenApply(hash -> served.get());
+resume.complete(true);
+
+assertThat(servedBefore.join()).isLessThanOrEqualTo(2);
+}
 }

@@ -44,9 +44,9 @@ final class SimpleTokensTest {
   private long otherApplied;
   private final SimpleTokens tokens =
       new SimpleTokens(
-          router, () -> state.lastApplied().index(), TTL, now::get, runtime::secureRandom);
+          router, () -> state.lastApplied().index(), TTL, 10_000, now::get, runtime::secureRandom);
   private final SimpleTokens other =
-      new SimpleTokens(router, () -> otherApplied, TTL, now::get, runtime::secureRandom);
+      new SimpleTokens(router, () -> otherApplied, TTL, 10_000, now::get, runtime::secureRandom);
   private final List<TokenIssue> issuedTokens = new ArrayList<>();
 
   @BeforeEach
@@ -126,7 +126,7 @@ final class SimpleTokensTest {
     now.addAndGet(TTL.toNanos() + 1);
     SimpleTokens restarted =
         new SimpleTokens(
-            router, () -> state.lastApplied().index(), TTL, now::get, runtime::secureRandom);
+            router, () -> state.lastApplied().index(), TTL, 10_000, now::get, runtime::secureRandom);
     restarted.onIssued(issuedTokens.get(0));
     assertThat(restarted.resolve(token, state.auth()).getUser()).isEqualTo("u");
     now.addAndGet(TTL.toNanos() + 1);
@@ -140,4 +140,14 @@ final class SimpleTokensTest {
     assertThat(tokens.resolve(token, state.auth()).getAuthRevision())
         .isEqualTo(state.auth().revision());
   }
+
+@Test void leastRecentlyUsedTokensAreRemovedWhenMemoryIsFull() {
+String used = issue(); String idle = issue();
+for (int i = 0; i < 100; i++) {
+now.incrementAndGet();
+assertThat(tokens.resolve(issue(), state.auth())).isEqualTo(tokens.resolve(used, state.auth()));
+}
+
+assertInvalid(() -> tokens.resolve(idle, state.auth()));
+}
 }

@@ -1,5 +1,10 @@
 package io.balsa.kv.call;
 
+import java.util.Collections;
+import io.balsa.kv.proto.Compare;
+import com.google.protobuf.ByteString;
+import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.PutRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Empty;
@@ -125,4 +130,41 @@ final class DispatcherTest {
     assertThat(budget.used()).isZero();
     assertThat(member.outcomes).extracting(CallStatus::code).containsExactly(Code.CANCELLED);
   }
+
+private static TxnRequest txnOf(int compares) { return TxnRequest.newBuilder().addAllCompare(Collections.nCopies(compares, Compare.getDefaultInstance())).build(); }
+
+@Test void smallRequestWithManyElementsWaitsForMemory() {
+member.handlers.unary(Rpc.TXN, this::handle);
+ScriptedClient first = start(Rpc.TXN); ScriptedClient second = start(Rpc.TXN);
+first.sendOnly(txnOf(2000)); second.sendOnly(txnOf(1999));
+assertThat(handled.size()).isEqualTo(1);
+
+first.events.onEnd();
+assertThat(handled).containsExactly(txnOf(2000), txnOf(1999));
+
+second.events.onEnd();
+assertThat(member.dispatcher.memory().decodedRequests().used()).isZero();
+}
+
+@Test void compressedRequestsAreRefusedWhenTheirContentsDoNotFit() {
+PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[300_000])).build();
+ScriptedClient first = start(Rpc.PUT); ScriptedClient second = start(Rpc.PUT);
+
+first.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
+second.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
+
+assertThat(first.end).isNotDone();
+assertThat(second.end).isCompletedWithValue(CallStatus.of(KvError.TOO_MANY_REQUESTS));
+}
+
+@Test void largeInputIsRefusedOnceItsCallTurnsOutToHaveNoUser() {
+enableAuthentication();
+member.barrier = Optional.of(new CompletableFuture<>());
+ScriptedClient client = start(Rpc.PUT);
+assertThat(client.events.acceptsLargeInput()).isTrue();
+
+member.barrier.orElseThrow().complete(null);
+
+assertThat(client.end).isCompletedWithValue(NO_USER);
+}
 }

@@ -1,5 +1,6 @@
 package io.balsa.kv.lease;
 
+import io.balsa.kv.rpc.MemoryBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.call.BidiCall;
@@ -26,19 +27,32 @@ final class KeepAliveStreamTest {
 
   @Test
   void acceptsNoFurtherRequestsWhileClientDoesNotRead() {
-    renew(KeepAliveStream.WINDOW);
-    assertThat(call.sent.size()).isEqualTo(KeepAliveStream.WINDOW);
-    assertThat(call.pulled.get()).isEqualTo(KeepAliveStream.WINDOW);
-    call.ready = true;
-    call.events.onReady();
-    assertThat(call.pulled.get()).isEqualTo(2 * KeepAliveStream.WINDOW);
-    renew(1);
-    assertThat(call.pulled.get()).isEqualTo(2 * KeepAliveStream.WINDOW + 1);
-  }
+    assertThat(renewWhilePulled(call)).isEqualTo(1);
+assertThat(call.sent).hasSize(1);
 
-  private void renew(int requests) {
-    for (int i = 0; i < requests; i++) {
-      call.events.onRequest(LeaseKeepAliveRequest.getDefaultInstance());
-    }
-  }
+call.ready = true; call.events.onReady();
+assertThat(call.pulled.get()).isEqualTo(2);
+}
+
+@Test void renewalsInFlightAreLimitedByTheWindowAndByMemory() {
+assertThat(renewWhilePulled(withoutAnswers(new MemoryBudget(1 << 20)))).isEqualTo(KeepAliveStream.WINDOW);
+
+MemoryBudget full = new MemoryBudget(1 << 20);
+full.open().set(1 << 20);
+assertThat(renewWhilePulled(withoutAnswers(full))).isEqualTo(KeepAliveStream.UNCOUNTED_WINDOW);
+}
+
+private static ScriptedClient withoutAnswers(MemoryBudget budget) {
+TestMember member = new TestMember(budget);
+member.handlers.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>bidi(Rpc.LEASE_KEEP_ALIVE, call -> KeepAliveStream.start(call, request -> new CompletableFuture<>()));
+ScriptedClient client = new ScriptedClient(member.dispatcher, Rpc.LEASE_KEEP_ALIVE);
+client.ready = true;
+return client;
+}
+
+private static int renewWhilePulled(ScriptedClient client) {
+int sent = 0;
+for (; sent < client.pulled.get(); sent++) { client.events.onRequest(LeaseKeepAliveRequest.getDefaultInstance()); }
+return sent;
+}
 }

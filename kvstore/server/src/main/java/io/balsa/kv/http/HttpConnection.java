@@ -1,5 +1,8 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.rpc.CallStatus;
+import io.balsa.kv.call.EncodedRequest;
+import java.util.function.Consumer;
 import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.balsa.kv.http.json.JsonFramer;
 import io.balsa.kv.rpc.MemoryBudget;

@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
 import io.balsa.raft.transport.netty.tls.PeerCertificate;
 import io.netty.buffer.ByteBuf;

@@ -1,5 +1,7 @@
 package io.balsa.kv.http;
 
+import java.util.Map;
+import io.balsa.kv.call.EncodedRequest;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.LastHttpContent;

@@ -1,5 +1,6 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.call.EncodedRequest;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;

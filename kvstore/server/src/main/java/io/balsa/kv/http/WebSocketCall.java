@@ -1,5 +1,8 @@
 package io.balsa.kv.http;
 
+import io.balsa.kv.api.KvError;
+import java.util.concurrent.atomic.AtomicLong;
+import io.balsa.kv.call.EncodedRequest;
 import io.balsa.kv.http.json.JsonResponses;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;

@@ -81,7 +81,7 @@ class LeaseServiceTest {
   private final Lane lane = runtime.lane("lessor");
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
-  private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory);
+  private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory, () -> Long.MAX_VALUE);
   private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
       new ConcurrentHashMap<>();
   private final Member leader = new Member("leader", LEADER_ID);
@@ -293,7 +293,7 @@ class LeaseServiceTest {
   void restoredLeasesAreCounted() {
     var unused = leader.stub().leaseGrant(grant(1, 60));
     MemoryBudget afterRestart = new MemoryBudget(1 << 20);
-    LeaseLimit restarted = new LeaseLimit(state.leases(), afterRestart);
+    LeaseLimit restarted = new LeaseLimit(state.leases(), afterRestart, () -> Long.MAX_VALUE);
     assertThat(afterRestart.used()).isEqualTo(LeaseLimit.LEASE_BYTES);
     restarted.onRestored();
     assertThat(afterRestart.used()).isEqualTo(LeaseLimit.LEASE_BYTES);

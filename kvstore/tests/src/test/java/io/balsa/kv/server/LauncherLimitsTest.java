@@ -1,5 +1,6 @@
 package io.balsa.kv.server;
 
+import org.junit.jupiter.api.io.TempDir;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 

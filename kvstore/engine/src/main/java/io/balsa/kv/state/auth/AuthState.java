@@ -1,5 +1,7 @@
 package io.balsa.kv.state.auth;
 
+import java.util.concurrent.atomic.AtomicLong;
+import com.google.protobuf.Message;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.Role;
@@ -39,14 +41,26 @@ public final class AuthState {
       new AuthState(
           AuthSettings.newBuilder().setRevision(1).build(), new TreeMap<>(), new TreeMap<>());
 
-  private final AuthSettings settings;
+  // The objects of a user or role, and of each of its roles or permissions.
+private static final int ROW_BYTES = 256;
+private static final int ELEMENT_BYTES = 128;
+
+/** Users can share large roles, so the cache is limited to this size plus that of the state. */
+private static final int CACHE_BYTES_MIN = 256 << 10;
+
+private final AuthSettings settings;
   private final NavigableMap<String, UserRow> users;
   private final NavigableMap<String, Role> roles;
 
   /** The permissions by user name, computed at a user's first request. */
   private final Map<String, Permissions> permissionsByUser = new ConcurrentHashMap<>();
 
-  private AuthState(
+  private final AtomicLong cachedBytes = new AtomicLong();
+
+/** Computed on demand; negative before. */
+private volatile long heapBytes = -1;
+
+private AuthState(
       AuthSettings settings,
       NavigableMap<String, UserRow> users,
       NavigableMap<String, Role> roles) {
@@ -117,10 +131,27 @@ public final class AuthState {
         && caller.getAuthRevision() >= settings.getTrustedFrom();
   }
 
-  Permissions permissionsOf(String user) {
-    return permissionsByUser.computeIfAbsent(
-        user, name -> Permissions.of(users.getOrDefault(name, UserRow.getDefaultInstance()), this));
-  }
+  /** Returns the estimated heap size of the users and roles. */
+public long heapBytes() {
+if (heapBytes < 0) {
+heapBytes = users.values().stream().mapToLong(row -> heapBytes(row, row.getUser().getRolesCount())).sum()
+ + roles.values().stream().mapToLong(role -> heapBytes(role, role.getKeyPermissionCount())).sum();
+}
+return heapBytes;
+}
+
+/** Returns the estimated heap size of one row. Names are in memory as bytes and as text. */
+public static long heapBytes(Message row, int elements) { return ROW_BYTES + 2L * row.getSerializedSize() + (long) ELEMENT_BYTES * elements; }
+
+Permissions permissionsOf(String user) {
+Permissions cached = permissionsByUser.get(user);
+if (cached != null) { return cached; }
+Permissions computed = Permissions.of(users.getOrDefault(user, UserRow.getDefaultInstance()), this);
+long bytes = ROW_BYTES + (long) ELEMENT_BYTES * computed.ranges();
+if (cachedBytes.addAndGet(bytes) > CACHE_BYTES_MIN + heapBytes()) { permissionsByUser.clear(); cachedBytes.set(bytes); }
+permissionsByUser.put(user, computed);
+return computed;
+}
 
   /** Trusts only callers of the current revision, because etcd doesn't record when a password has changed. */
   public AuthState asImported() {

@@ -84,4 +84,6 @@ final class KeyRangeSet {
     Map.Entry<ByteString, Interval> entry = intervals.floorEntry(key);
     return !requested.isEmpty() && entry != null && entry.getValue().endsNoEarlierThan(requested);
   }
+
+int size() { return intervals.size(); }
 }

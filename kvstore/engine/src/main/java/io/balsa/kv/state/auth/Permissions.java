@@ -91,7 +91,10 @@ public final class Permissions {
         row.getUser().getName().toStringUtf8(), roles, roles.contains(AuthState.ROOT), permissions);
   }
 
-  public boolean isRoot() {
+  /** The number of disjoint ranges for reading, plus those for writing. */
+int ranges() { return readableKeys.size() + writableKeys.size(); }
+
+public boolean isRoot() {
     return isRoot;
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.kv.maintenance.etcd;
 
+import io.balsa.kv.rpc.ClientId;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -135,7 +136,7 @@ final class EtcdSnapshotTest {
     try (ThreadRuntime runtime = new ThreadRuntime()) {
       Passwords passwords = new Passwords(runtime, 2, 4);
       ByteString hash = state.auth().user("ada").orElseThrow().getPassword();
-      assertThat(passwords.matches("pw-ada", hash, () -> false).join()).isTrue();
+      assertThat(passwords.matches(new ClientId("", ""), "pw-ada", hash, () -> false).join()).isTrue();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.balsa.kv.http.json;
 
+import java.util.function.IntConsumer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import java.io.ByteArrayInputStream;

@@ -1,5 +1,6 @@
 package io.balsa.kv.http.json;
 
+import java.util.function.IntConsumer;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;

@@ -1,5 +1,7 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.server.port.ConnectionLimit;
+import java.util.concurrent.atomic.AtomicInteger;
 import io.balsa.kv.http.ClientSession;
 import java.util.Objects;
 import io.balsa.kv.http.IncompleteHeaders;

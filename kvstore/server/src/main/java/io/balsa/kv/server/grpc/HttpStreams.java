@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.call.EncodedRequest;
 import io.balsa.kv.http.HttpConnection;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;

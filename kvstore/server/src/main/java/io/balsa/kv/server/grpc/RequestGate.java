@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.call.CallTransport;
 import static io.balsa.kv.call.EncodedRequest.UNCOUNTED_BYTES;
 import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.ClientRejections.Reason;

@@ -1,5 +1,9 @@
 package io.balsa.kv.server.grpc;
 
+import java.io.ByteArrayInputStream;
+import io.balsa.kv.call.CallTransport;
+import io.balsa.kv.call.EncodedRequest;
+import java.io.IOException;
 import com.google.protobuf.Message;
 import io.grpc.KnownLength;
 import com.google.common.io.ByteStreams;

@@ -1,5 +1,9 @@
 package io.balsa.kv.server.port;
 
+import java.util.Iterator;
+import io.balsa.kv.rpc.ClientMemory;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.ClientRejections;

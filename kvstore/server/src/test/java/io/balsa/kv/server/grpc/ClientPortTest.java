@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.call.TestMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

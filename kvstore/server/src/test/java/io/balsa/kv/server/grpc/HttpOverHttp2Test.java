@@ -1,5 +1,6 @@
 package io.balsa.kv.server.grpc;
 
+import io.balsa.kv.call.TestMember;
 import static io.balsa.kv.server.grpc.RawHttp2Client.DATA;
 import static io.balsa.kv.server.grpc.RawHttp2Client.END_STREAM;
 import static io.balsa.kv.server.grpc.RawHttp2Client.HEADERS;

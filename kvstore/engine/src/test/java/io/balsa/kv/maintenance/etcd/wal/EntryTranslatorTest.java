@@ -1,5 +1,6 @@
 package io.balsa.kv.maintenance.etcd.wal;
 
+import io.balsa.kv.rpc.ClientId;
 import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -119,7 +120,7 @@ class EntryTranslatorTest {
     assertThat(user.getPassword()).isEmpty();
     assertThat(
             new Passwords(runtime, 1, 4)
-                .matches("secret", bytes(user.getHashedPassword()), () -> false)
+                .matches(new ClientId("", ""), "secret", bytes(user.getHashedPassword()), () -> false)
                 .join())
         .isTrue();
   }
