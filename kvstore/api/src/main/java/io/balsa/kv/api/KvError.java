@@ -21,8 +21,10 @@ public enum KvError {
   // etcd has neither of the next two limits, and therefore no errors for them.
   PREFIX_QUOTA_EXCEEDED(Code.RESOURCE_EXHAUSTED, "etcdserver: quota of key prefix exceeded"),
   TOO_MANY_LEASES(Code.RESOURCE_EXHAUSTED, "etcdserver: too many leases"),
-TOO_MANY_USERS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many users, roles and permissions: delete some, or increase the heap of all members"),
-TOO_MANY_ALARMS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many alarms: disarm some first"),
+  TOO_MANY_USERS(
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: too many users, roles and permissions: delete some, or increase the heap of all members"),
+  TOO_MANY_ALARMS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many alarms: disarm some first"),
   LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),
   ELECTION_NO_LEADER(Code.UNKNOWN, "election: no leader"),

@@ -36,9 +36,9 @@ final class HeapSizer implements Runnable {
   static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
 
   /** The default base of the heap. With larger caches, each collection could take as long as an election timeout. */
-static final long BASE_BYTES_MAX = 512L << 20;
+  static final long BASE_BYTES_MAX = 512L << 20;
 
-private static final long LARGE_BYTES = 32 << 20;
+  private static final long LARGE_BYTES = 32 << 20;
 
   /** The old generation is collected when it has grown by half, and at least by this size. */
   private static final long QUIET_GROWTH_BYTES = 4 << 20;
@@ -75,7 +75,9 @@ private static final long LARGE_BYTES = 32 << 20;
     measureLoad();
     long start = nanoClock.getAsLong();
     long elapsed = start - collectedAt;
-    if ((isBusy && !wasBusy) || hasOutgrownBase() || (elapsed >= PAUSE_FACTOR * pauseNanos && canShrink(elapsed))) {
+    if ((isBusy && !wasBusy)
+        || hasOutgrownBase()
+        || (elapsed >= PAUSE_FACTOR * pauseNanos && canShrink(elapsed))) {
       heap.collect(isBusy);
       wasBusy = isBusy;
       liveBytes = heap.oldBytes();
@@ -93,9 +95,11 @@ private static final long LARGE_BYTES = 32 << 20;
   }
 
   /** Garbage alone must not fill the heap beyond its base, however long collections take. */
-private boolean hasOutgrownBase() { return heap.oldBytes() > Math.max(BASE_BYTES_MAX, 2 * liveBytes); }
+  private boolean hasOutgrownBase() {
+    return heap.oldBytes() > Math.max(BASE_BYTES_MAX, 2 * liveBytes);
+  }
 
-private boolean canShrink(long elapsedNanos) {
+  private boolean canShrink(long elapsedNanos) {
     long growthMax = Math.max(liveBytes / 2, isBusy ? BUSY_GROWTH_BYTES : QUIET_GROWTH_BYTES);
     return (wasBusy && !isBusy)
         || heap.oldBytes() - liveBytes > growthMax

@@ -15,7 +15,6 @@ import java.util.Optional;
  */
 record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDiagnosticMXBean jvm)
     implements HeapSizer.Heap {
-  
 
   private static final String FREE_PERCENT_MIN = "MinHeapFreeRatio";
   private static final String FREE_PERCENT_MAX = "MaxHeapFreeRatio";
@@ -32,7 +31,10 @@ record SerialHeap(GarbageCollectorMXBean young, MemoryPoolMXBean old, HotSpotDia
             .findAny();
     long initialBytes = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getInit();
     boolean isFixed = initialBytes >= JvmHeap.bytesMax();
-    if (young.isEmpty() || old.isEmpty() || isFixed || JvmHeap.baseBytes() > HeapSizer.BASE_BYTES_MAX) {
+    if (young.isEmpty()
+        || old.isEmpty()
+        || isFixed
+        || JvmHeap.baseBytes() > HeapSizer.BASE_BYTES_MAX) {
       return Optional.empty();
     }
     var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);

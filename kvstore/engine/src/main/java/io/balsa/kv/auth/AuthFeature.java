@@ -1,9 +1,9 @@
 package io.balsa.kv.auth;
 
-import io.balsa.kv.model.MemoryPlan;
-import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.call.Handlers;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.command.TokenIssue;
+import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ApplyListener;
@@ -17,13 +17,24 @@ public final class AuthFeature implements Feature {
   private final UserAuthenticator authenticator;
   private final AuthService service;
 
-  public AuthFeature(MemberContext context, AuthConfig config, MemoryPlan plan, ClusterMemory smallest, int processors) {
+  public AuthFeature(
+      MemberContext context,
+      AuthConfig config,
+      MemoryPlan plan,
+      ClusterMemory smallest,
+      int processors) {
     KvStateMachine state = context.state();
     Passwords passwords = new Passwords(context.runtime(), processors, config.bcryptCost());
     this.tokens = tokens(context, config, plan);
     this.authenticator =
         new UserAuthenticator(state::auth, tokens, context.router(), config.certificateUsers());
-    this.service = new AuthService(context.router(), state, tokens, passwords, new UserLimit(state::auth, smallest::userBytesMax));
+    this.service =
+        new AuthService(
+            context.router(),
+            state,
+            tokens,
+            passwords,
+            new UserLimit(state::auth, smallest::userBytesMax));
     state.addListener(
         new ApplyListener() {
           @Override
@@ -41,7 +52,8 @@ public final class AuthFeature implements Feature {
     return new SimpleTokens(
         context.router(),
         () -> context.replica().status().appliedIndex(),
-        config.tokenTtl(), plan.bytes(MemoryPlan.Part.TOKENS),
+        config.tokenTtl(),
+        plan.bytes(MemoryPlan.Part.TOKENS),
         context.runtime()::nanoTime,
         context.runtime()::secureRandom);
   }

@@ -57,13 +57,19 @@ import java.util.function.BiFunction;
 public final class AuthService {
   private static final int USER_LENGTH_MAX = 1024;
 
-private final RequestRouter router;
+  private final RequestRouter router;
   private final KvStateMachine state;
   private final Tokens tokens;
-  private final Passwords passwords; private final UserLimit limit;
+  private final Passwords passwords;
+  private final UserLimit limit;
 
   AuthService(
-      RequestRouter router, KvStateMachine state, Tokens tokens, Passwords passwords, UserLimit limit) { this.limit = limit;
+      RequestRouter router,
+      KvStateMachine state,
+      Tokens tokens,
+      Passwords passwords,
+      UserLimit limit) {
+    this.limit = limit;
     this.router = router;
     this.state = state;
     this.tokens = tokens;
@@ -119,24 +125,23 @@ private final RequestRouter router;
       throw KvError.AUTH_NOT_ENABLED.exception();
     }
     User user = auth.user(request.getName()).orElse(null);
-// A waiting hash outlives a cancelled call, so it must not refer to the request.
-ByteString name = user == null ? ByteString.EMPTY : user.getName();
-long revision = auth.revision();
+    // A waiting hash outlives a cancelled call, so it must not refer to the request.
+    ByteString name = user == null ? ByteString.EMPTY : user.getName();
+    long revision = auth.revision();
     if (user != null && user.getOptions().getNoPassword()) {
       throw KvError.NO_PASSWORD_USER.exception();
     }
     CompletableFuture<Boolean> matches =
         user == null || user.getPassword().isEmpty()
             ? passwords.matchesUnknownUser(call.client(), request.getPassword(), call::isClosed)
-            : passwords.matches(call.client(), request.getPassword(), user.getPassword(), call::isClosed);
+            : passwords.matches(
+                call.client(), request.getPassword(), user.getPassword(), call::isClosed);
     return matches.thenApply(
         matched -> {
           if (!matched) {
             throw KvError.AUTH_FAILED.exception();
           }
-          return Caller.newBuilder()
-              .setUserBytes(name).setAuthRevision(revision)
-              .build();
+          return Caller.newBuilder().setUserBytes(name).setAuthRevision(revision).build();
         });
   }
 
@@ -154,7 +159,8 @@ long revision = auth.revision();
   }
 
   private CompletableFuture<Done> userAdd(AuthUserAddRequest request, Call call) {
-    requireShort(request.getName()); AuthUserAddRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
+    requireShort(request.getName());
+    AuthUserAddRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getOptions().getNoPassword()) {
       return propose(call.command().setUserAdd(hashed));
     }
@@ -166,7 +172,9 @@ long revision = auth.revision();
 
   private CompletableFuture<Done> userChangePassword(
       AuthUserChangePasswordRequest request, Call call) {
-    requireShort(request.getName()); AuthUserChangePasswordRequest.Builder hashed = request.toBuilder().clearPassword().clearHashedPassword();
+    requireShort(request.getName());
+    AuthUserChangePasswordRequest.Builder hashed =
+        request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getPassword().isEmpty()) {
       hashed.setHashedPassword(decodeHash(request.getHashedPassword()));
       return propose(call.command().setUserChangePassword(hashed));
@@ -178,9 +186,13 @@ long revision = auth.revision();
   }
 
   /** A user's name is part of each login, token and command. */
-private static void requireShort(String user) { if (user.length() > USER_LENGTH_MAX) { throw KvError.REQUEST_TOO_LARGE.exception(); } }
+  private static void requireShort(String user) {
+    if (user.length() > USER_LENGTH_MAX) {
+      throw KvError.REQUEST_TOO_LARGE.exception();
+    }
+  }
 
-/** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
+  /** As in etcd, a client may send a bcrypt hash in Base64 instead of a new password. No password matches an empty hash. */
   private static String decodeHash(String base64) {
     try {
       return new String(Base64.getDecoder().decode(base64), StandardCharsets.US_ASCII);
@@ -243,7 +255,8 @@ private static void requireShort(String user) { if (user.length() > USER_LENGTH_
   }
 
   /** Answers a query after a read barrier. The permission check and the response use the same users and roles. */
-  private <T extends Message> CompletableFuture<T> query(Call call, BiFunction<AuthState, Permissions, T> reader) {
+  private <T extends Message> CompletableFuture<T> query(
+      Call call, BiFunction<AuthState, Permissions, T> reader) {
     Caller caller = call.caller();
     return router
         .commandBarrier()
@@ -251,8 +264,10 @@ private static void requireShort(String user) { if (user.length() > USER_LENGTH_
             index -> {
               AuthState auth = state.auth();
               T response = reader.apply(auth, Permissions.of(auth, caller));
-if (!call.memory().tryKeep(response.getSerializedSize())) { throw KvError.TOO_MANY_REQUESTS.exception(); }
-return response;
+              if (!call.memory().tryKeep(response.getSerializedSize())) {
+                throw KvError.TOO_MANY_REQUESTS.exception();
+              }
+              return response;
             });
   }
 
@@ -263,7 +278,8 @@ return response;
   }
 
   private CompletableFuture<Done> propose(KvCommand.Builder command) {
-    return limit.admit(command.build(), () -> router.propose(command))
+    return limit
+        .admit(command.build(), () -> router.propose(command))
         .thenApply(result -> CommandResults.of(result, CommandDone.class).getHeader())
         .thenApply(applied -> new Done(router.header(applied.getRevision()).build()));
   }

@@ -1,21 +1,21 @@
 package io.balsa.kv.auth;
 
-import java.util.LinkedHashMap;
-import java.util.Deque;
-import java.util.Map;
-import java.util.Collections;
-import java.util.ArrayDeque;
-import java.util.Comparator;
-import java.util.Objects;
-import java.util.Optional;
-import io.balsa.kv.rpc.ClientId;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Pool;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -34,18 +34,18 @@ public final class Passwords {
   private final int cost;
   private final Pool pool;
 
-/** The waiting hashes of each client; the first client is next. Guarded by this. */
-private final Map<ClientId, Deque<Task>> queues = new LinkedHashMap<>();
+  /** The waiting hashes of each client; the first client is next. Guarded by this. */
+  private final Map<ClientId, Deque<Task>> queues = new LinkedHashMap<>();
 
-/** Guarded by this. The pool has one pending run for each waiting task. */
-private int waiting;
+  /** Guarded by this. The pool has one pending run for each waiting task. */
+  private int waiting;
 
   /** The hash for unknown users, so that the response time doesn't reveal which users exist. */
   private final byte[] dummyHash;
 
   private record Task(Runnable work, CompletableFuture<?> result) {}
 
-/** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
+  /** @param cost the base-2 logarithm of the number of rounds: 4 to 31 */
   public Passwords(RaftRuntime runtime, int processors, int cost) {
     this.runtime = runtime;
     this.cost = cost;
@@ -60,7 +60,10 @@ private int waiting;
     return hash.getBytes(StandardCharsets.US_ASCII);
   }
 
-  public CompletableFuture<String> hash(ClientId client, String password) { byte[] input = input(password); return run(client,
+  public CompletableFuture<String> hash(ClientId client, String password) {
+    byte[] input = input(password);
+    return run(
+        client,
         () -> {
           byte[] salt = new byte[SALT_BYTES];
           runtime.secureRandom().nextBytes(salt);
@@ -69,15 +72,19 @@ private int waiting;
   }
 
   /** Computes a hash on the calling thread, with a salt of 16 bytes. */
-  public static String hash(String password, int cost, byte[] salt) { return hash(input(password), cost, salt); }
+  public static String hash(String password, int cost, byte[] salt) {
+    return hash(input(password), cost, salt);
+  }
 
-/** Replaces a long password by its digest, so that it needs no memory while it waits. */
-private static byte[] input(String password) { return LongPasswordStrategies.hashSha512(VERSION).derive(password.getBytes(StandardCharsets.UTF_8)); }
+  /** Replaces a long password by its digest, so that it needs no memory while it waits. */
+  private static byte[] input(String password) {
+    return LongPasswordStrategies.hashSha512(VERSION)
+        .derive(password.getBytes(StandardCharsets.UTF_8));
+  }
 
-private static String hash(byte[] input, int cost, byte[] salt) {
+  private static String hash(byte[] input, int cost, byte[] salt) {
     byte[] hash =
-        BCrypt.with(VERSION, LongPasswordStrategies.hashSha512(VERSION))
-            .hash(cost, salt, input);
+        BCrypt.with(VERSION, LongPasswordStrategies.hashSha512(VERSION)).hash(cost, salt, input);
     return new String(hash, StandardCharsets.US_ASCII);
   }
 
@@ -95,11 +102,14 @@ private static String hash(byte[] input, int cost, byte[] salt) {
   /** Completes with false, but takes as long as comparing the password of an existing user. */
   public CompletableFuture<Boolean> matchesUnknownUser(
       ClientId client, String password, BooleanSupplier isAbandoned) {
-    return matches(client, input(password), ByteString.copyFrom(dummyHash), isAbandoned).thenApply(matched -> false);
+    return matches(client, input(password), ByteString.copyFrom(dummyHash), isAbandoned)
+        .thenApply(matched -> false);
   }
 
   private CompletableFuture<Boolean> matches(
-      ClientId client, byte[] input, ByteString hash, BooleanSupplier isAbandoned) { return run(client,
+      ClientId client, byte[] input, ByteString hash, BooleanSupplier isAbandoned) {
+    return run(
+        client,
         () -> {
           if (isAbandoned.getAsBoolean()) {
             throw KvError.REQUEST_CANCELED.exception();
@@ -111,29 +121,41 @@ private static String hash(byte[] input, int cost, byte[] salt) {
   }
 
   private <T> CompletableFuture<T> run(ClientId client, Supplier<T> work) {
-CompletableFuture<T> result = new CompletableFuture<>();
-Runnable complete = () -> { var unused = result.completeAsync(work, Runnable::run); };
-Optional<Task> dropped = add(client, new Task(complete, result));
-if (dropped.isPresent()) { dropped.get().result().completeExceptionally(KvError.TOO_MANY_REQUESTS.exception()); }
-else { pool.execute(() -> next().work().run()); }
-return result;
-}
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable complete =
+        () -> {
+          var unused = result.completeAsync(work, Runnable::run);
+        };
+    Optional<Task> dropped = add(client, new Task(complete, result));
+    if (dropped.isPresent()) {
+      dropped.get().result().completeExceptionally(KvError.TOO_MANY_REQUESTS.exception());
+    } else {
+      pool.execute(() -> next().work().run());
+    }
+    return result;
+  }
 
-/** If too many tasks wait, removes and returns the newest one of the client that has the most. */
-private synchronized Optional<Task> add(ClientId client, Task task) {
-queues.computeIfAbsent(client, first -> new ArrayDeque<>()).add(task);
-if (waiting < QUEUE_MAX) { waiting++; return Optional.empty(); }
-Task dropped = Collections.max(queues.values(), Comparator.comparingInt(Deque::size)).removeLast();
-queues.values().removeIf(Deque::isEmpty);
-return Optional.of(dropped);
-}
+  /** If too many tasks wait, removes and returns the newest one of the client that has the most. */
+  private synchronized Optional<Task> add(ClientId client, Task task) {
+    queues.computeIfAbsent(client, first -> new ArrayDeque<>()).add(task);
+    if (waiting < QUEUE_MAX) {
+      waiting++;
+      return Optional.empty();
+    }
+    Task dropped =
+        Collections.max(queues.values(), Comparator.comparingInt(Deque::size)).removeLast();
+    queues.values().removeIf(Deque::isEmpty);
+    return Optional.of(dropped);
+  }
 
-private synchronized Task next() {
-ClientId client = queues.keySet().iterator().next();
-Deque<Task> tasks = Objects.requireNonNull(queues.remove(client));
-Task task = tasks.remove();
-if (!tasks.isEmpty()) { queues.put(client, tasks); }
-waiting--;
-return task;
-}
+  private synchronized Task next() {
+    ClientId client = queues.keySet().iterator().next();
+    Deque<Task> tasks = Objects.requireNonNull(queues.remove(client));
+    Task task = tasks.remove();
+    if (!tasks.isEmpty()) {
+      queues.put(client, tasks);
+    }
+    waiting--;
+    return task;
+  }
 }

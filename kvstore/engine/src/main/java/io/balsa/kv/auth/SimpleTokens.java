@@ -1,8 +1,5 @@
 package io.balsa.kv.auth;
 
-import java.util.Comparator;
-import java.util.List;
-import java.util.ArrayList;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.Caller;
@@ -16,7 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,12 +44,13 @@ public final class SimpleTokens implements Tokens {
    */
   private static final int SECRET_BYTES = 24;
 
-/** The heap size of a session without its user's name. */
-private static final int SESSION_BYTES = 224;
+  /** The heap size of a session without its user's name. */
+  private static final int SESSION_BYTES = 224;
 
   private final RequestRouter router;
   private final LongSupplier appliedIndex;
-  private final long ttlNanos; private final long bytesMax;
+  private final long ttlNanos;
+  private final long bytesMax;
   private final LongSupplier nanoClock;
   private final Supplier<RandomGenerator> secureRandom;
   private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
@@ -57,8 +58,8 @@ private static final int SESSION_BYTES = 224;
   /** Expired sessions aren't removed before this time. */
   private volatile long sweepAt;
 
-/** The size of the sessions after the last sweep, and of those issued since. Used by the apply thread. */
-private long usedBytes;
+  /** The size of the sessions after the last sweep, and of those issued since. Used by the apply thread. */
+  private long usedBytes;
 
   private static final class Session {
     final Caller caller;
@@ -77,11 +78,13 @@ private long usedBytes;
   public SimpleTokens(
       RequestRouter router,
       LongSupplier appliedIndex,
-      Duration ttl, long bytesMax,
+      Duration ttl,
+      long bytesMax,
       LongSupplier nanoClock,
       Supplier<RandomGenerator> secureRandom) {
     this.secureRandom = secureRandom;
-    this.router = router; this.bytesMax = bytesMax;
+    this.router = router;
+    this.bytesMax = bytesMax;
     this.appliedIndex = appliedIndex;
     this.ttlNanos = ttl.toNanos();
     this.nanoClock = nanoClock;
@@ -118,23 +121,33 @@ private long usedBytes;
             .build();
     sessions.putIfAbsent(issue.getDigest(), new Session(caller, now));
     usedBytes += bytesOf(caller);
-if (now - sweepAt >= 0 || usedBytes > bytesMax) { sweep(now); }
-}
+    if (now - sweepAt >= 0 || usedBytes > bytesMax) {
+      sweep(now);
+    }
+  }
 
-/** Leaves at least a quarter of the memory free, so that sweeps are rare. */
-private void sweep(long now) {
-record Use(ByteString digest, long idleNanos, long bytes) {}
-List<Use> uses = new ArrayList<>();
-sessions.forEach((digest, session) -> uses.add(new Use(digest, now - session.lastUsed, bytesOf(session.caller))));
-uses.sort(Comparator.comparingLong(Use::idleNanos));
-sweepAt = now + ttlNanos;
-usedBytes = 0;
-for (Use use : uses) {
-if (use.idleNanos > ttlNanos || usedBytes + use.bytes > bytesMax - bytesMax / 4) { sessions.remove(use.digest); } else { usedBytes += use.bytes; }
-}
-}
+  /** Leaves at least a quarter of the memory free, so that sweeps are rare. */
+  private void sweep(long now) {
+    record Use(ByteString digest, long idleNanos, long bytes) {}
+    List<Use> uses = new ArrayList<>();
+    sessions.forEach(
+        (digest, session) ->
+            uses.add(new Use(digest, now - session.lastUsed, bytesOf(session.caller))));
+    uses.sort(Comparator.comparingLong(Use::idleNanos));
+    sweepAt = now + ttlNanos;
+    usedBytes = 0;
+    for (Use use : uses) {
+      if (use.idleNanos > ttlNanos || usedBytes + use.bytes > bytesMax - bytesMax / 4) {
+        sessions.remove(use.digest);
+      } else {
+        usedBytes += use.bytes;
+      }
+    }
+  }
 
-private static long bytesOf(Caller caller) { return SESSION_BYTES + 2L * caller.getUser().length(); }
+  private static long bytesOf(Caller caller) {
+    return SESSION_BYTES + 2L * caller.getUser().length();
+  }
 
   @Override
   public Caller resolve(String token, AuthState auth) {

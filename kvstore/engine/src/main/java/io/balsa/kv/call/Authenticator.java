@@ -1,8 +1,8 @@
 package io.balsa.kv.call;
 
-import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.auth.AuthState;
+import io.balsa.kv.state.auth.Permissions;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,9 +17,11 @@ public interface Authenticator {
   /** @throws io.balsa.kv.api.KvException if the client isn't authenticated in this state */
   Caller resolve(Credentials credentials, AuthState state);
 
-/** @throws io.balsa.kv.api.KvException if authentication is enabled, and the credentials are not those of a user */
-default void requireUser(Credentials credentials) {
-AuthState now = state();
-if (now.enabled()) { var unused = Permissions.of(now, resolve(credentials, now)); }
-}
+  /** @throws io.balsa.kv.api.KvException if authentication is enabled, and the credentials are not those of a user */
+  default void requireUser(Credentials credentials) {
+    AuthState now = state();
+    if (now.enabled()) {
+      var unused = Permissions.of(now, resolve(credentials, now));
+    }
+  }
 }

@@ -14,11 +14,11 @@ public interface CallTransport {
 
   Connection connection();
 
-/** Whether authentication is enabled, but no call on this call's connection has had a user yet. */
-boolean isAnonymous();
+  /** Whether authentication is enabled, but no call on this call's connection has had a user yet. */
+  boolean isAnonymous();
 
-/** Reports that this call has a user, so that its connection is no longer anonymous. */
-default void onUser() {}
+  /** Reports that this call has a user, so that its connection is no longer anonymous. */
+  default void onUser() {}
 
   /** Returns the last value of the header with this lower-case name; null if there is none. */
   @Nullable String header(String name);
@@ -42,13 +42,15 @@ default void onUser() {}
     /** Delivers a request that was {@linkplain #pull pulled}. */
     void onRequest(EncodedRequest request);
 
-default void onRequest(Message request) { onRequest(EncodedRequest.of(request)); }
+    default void onRequest(Message request) {
+      onRequest(EncodedRequest.of(request));
+    }
 
-/**
- * Announces input of more than {@link EncodedRequest#UNCOUNTED_BYTES}, before the transport reads it. Returns false if
- * the input must be discarded: the call has failed, for example because it has no user.
- */
-boolean acceptsLargeInput();
+    /**
+     * Announces input of more than {@link EncodedRequest#UNCOUNTED_BYTES}, before the transport reads it. Returns false if
+     * the input must be discarded: the call has failed, for example because it has no user.
+     */
+    boolean acceptsLargeInput();
 
     /** Fails the call, because a request is malformed. */
     void fail(Throwable failure);

@@ -8,12 +8,16 @@ public record Credentials(@Nullable String token, @Nullable String certificateUs
 
   static Credentials of(CallTransport transport) {
     String token = transport.header("token");
-    return of(token != null ? token : transport.header("authorization"), transport.connection().certificateUser());
-}
+    return of(
+        token != null ? token : transport.header("authorization"),
+        transport.connection().certificateUser());
+  }
 
-/** @param header the token, with or without the scheme {@code Bearer} */
-public static Credentials of(@Nullable String header, @Nullable String certificateUser) {
-return new Credentials(header != null && header.startsWith(BEARER) ? header.substring(BEARER.length()) : header, certificateUser);
+  /** @param header the token, with or without the scheme {@code Bearer} */
+  public static Credentials of(@Nullable String header, @Nullable String certificateUser) {
+    return new Credentials(
+        header != null && header.startsWith(BEARER) ? header.substring(BEARER.length()) : header,
+        certificateUser);
   }
 
   /** Omits the token, which is a secret. */

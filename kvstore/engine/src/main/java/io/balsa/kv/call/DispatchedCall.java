@@ -1,17 +1,17 @@
 package io.balsa.kv.call;
 
-import io.balsa.kv.api.KvException;
-import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.kv.rpc.ClientRejections.Reason;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.WireMessage;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallException;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
+import io.balsa.kv.rpc.ClientRejections.Reason;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.ResponseMemory;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,16 +46,16 @@ final class DispatchedCall implements BidiCall<Message, Object>, CallTransport.L
   private volatile @Nullable Runnable readyAction;
 
   /** The memory of the latest decoded request, if it needs any. */
-private volatile MemoryBudget.@Nullable Reservation decoded;
+  private volatile MemoryBudget.@Nullable Reservation decoded;
 
-/** Set if the single request had to wait for memory. Completes when it has been decoded. */
-private volatile @Nullable CompletableFuture<Void> decoding;
+  /** Set if the single request had to wait for memory. Completes when it has been decoded. */
+  private volatile @Nullable CompletableFuture<Void> decoding;
 
-// Whichever of the two is set second, the thread that sets it checks that the call has a user.
-private volatile boolean isOpen;
-private volatile boolean hasLargeInput;
+  // Whichever of the two is set second, the thread that sets it checks that the call has a user.
+  private volatile boolean isOpen;
+  private volatile boolean hasLargeInput;
 
-/** Written while holding the lock, which also serializes the responses. */
+  /** Written while holding the lock, which also serializes the responses. */
   private volatile boolean isClosed;
 
   // Guarded by this. Null once the event has happened.
@@ -114,7 +114,9 @@ private volatile boolean hasLargeInput;
   }
 
   /** Begins to accept requests. */
-  void open() { isOpen = true; identify();
+  void open() {
+    isOpen = true;
+    identify();
     if (rpc.has(Rpc.Trait.BIDI)) {
       dispatcher.handlers().run(Empty.getDefaultInstance(), this);
     } else {
@@ -123,63 +125,89 @@ private volatile boolean hasLargeInput;
   }
 
   /** Tells an anonymous connection if this call has a user. Throws if the call has large input, but no user. */
-private void identify() {
-if (!transport.isAnonymous()) { return; }
-try { dispatcher.auth().requireUser(credentials); transport.onUser(); }
-catch (KvException noUser) {
-if (hasLargeInput) {
-// Clients renew their token only after the error that says so.
-throw access.kind() == Access.Kind.OPEN ? KvError.REQUEST_TOO_LARGE.exception() : noUser;
-}}
-}
+  private void identify() {
+    if (!transport.isAnonymous()) {
+      return;
+    }
+    try {
+      dispatcher.auth().requireUser(credentials);
+      transport.onUser();
+    } catch (KvException noUser) {
+      if (hasLargeInput) {
+        // Clients renew their token only after the error that says so.
+        throw access.kind() == Access.Kind.OPEN ? KvError.REQUEST_TOO_LARGE.exception() : noUser;
+      }
+    }
+  }
 
-@Override public boolean acceptsLargeInput() {
-hasLargeInput = true;
-if (isOpen) { run(this::identify); }
-return !isClosed;
-}
+  @Override
+  public boolean acceptsLargeInput() {
+    hasLargeInput = true;
+    if (isOpen) {
+      run(this::identify);
+    }
+    return !isClosed;
+  }
 
-@Override public void onRequest(EncodedRequest encoded) { run(() -> reserveAndAccept(encoded)); }
+  @Override
+  public void onRequest(EncodedRequest encoded) {
+    run(() -> reserveAndAccept(encoded));
+  }
 
-private void reserveAndAccept(EncodedRequest encoded) {
-if (request != null || decoding != null) { throw new CallException(Code.INTERNAL, "Too many requests"); }
-int elements = encoded.elements();
-dispatcher.elements().check(rpc, elements);
-long bytes = encoded.decodedBytes(elements);
-if (Math.max(bytes, encoded.size()) > EncodedRequest.UNCOUNTED_BYTES && !acceptsLargeInput()) { return; }
-if (bytes <= EncodedRequest.UNCOUNTED_BYTES || decodedMemory().tryExtend(bytes)) { accept(encoded); }
-else if (encoded.isUnreserved() || rpc.has(Rpc.Trait.BIDI)) {
-dispatcher.memory().rejections().add(Reason.TOO_MANY_LARGE_REQUESTS);
-throw KvError.TOO_MANY_REQUESTS.exception();
-} else {
-Executor thread = Objects.requireNonNullElse(loop(), Runnable::run);
-decoding = decodedMemory().exchange(bytes).thenRunAsync(() -> run(() -> accept(encoded)), thread);
-}
-}
+  private void reserveAndAccept(EncodedRequest encoded) {
+    if (request != null || decoding != null) {
+      throw new CallException(Code.INTERNAL, "Too many requests");
+    }
+    int elements = encoded.elements();
+    dispatcher.elements().check(rpc, elements);
+    long bytes = encoded.decodedBytes(elements);
+    if (Math.max(bytes, encoded.size()) > EncodedRequest.UNCOUNTED_BYTES && !acceptsLargeInput()) {
+      return;
+    }
+    if (bytes <= EncodedRequest.UNCOUNTED_BYTES || decodedMemory().tryExtend(bytes)) {
+      accept(encoded);
+    } else if (encoded.isUnreserved() || rpc.has(Rpc.Trait.BIDI)) {
+      dispatcher.memory().rejections().add(Reason.TOO_MANY_LARGE_REQUESTS);
+      throw KvError.TOO_MANY_REQUESTS.exception();
+    } else {
+      Executor thread = Objects.requireNonNullElse(loop(), Runnable::run);
+      decoding =
+          decodedMemory().exchange(bytes).thenRunAsync(() -> run(() -> accept(encoded)), thread);
+    }
+  }
 
-private MemoryBudget.Reservation decodedMemory() {
-MemoryBudget.Reservation current = decoded;
-if (current == null) {
-current = dispatcher.memory().decodedRequests().open();
-decoded = current;
-onEnd(current::close);
-}
-return current;
-}
+  private MemoryBudget.Reservation decodedMemory() {
+    MemoryBudget.Reservation current = decoded;
+    if (current == null) {
+      current = dispatcher.memory().decodedRequests().open();
+      decoded = current;
+      onEnd(current::close);
+    }
+    return current;
+  }
 
-private void accept(EncodedRequest encoded) {
-Message message = encoded.decode(rpc.has(Rpc.Trait.WRITE));
-for (CallObserver.Events observer : observers) { observer.onRequest(message); }
+  private void accept(EncodedRequest encoded) {
+    Message message = encoded.decode(rpc.has(Rpc.Trait.WRITE));
+    for (CallObserver.Events observer : observers) {
+      observer.onRequest(message);
+    }
     dispatcher.checkRequest(this, message);
     Consumer<Message> stream = receiver;
     if (stream != null) {
       stream.accept(message);
-    } else { request = message; }
+    } else {
+      request = message;
+    }
   }
 
   @Override
   public void onHalfClose() {
-    CompletableFuture<Void> pending = decoding; if (pending != null) { after(pending, this::handleSingleRequest); } else { run(rpc.has(Rpc.Trait.BIDI) ? takeHalfCloseAction() : this::handleSingleRequest); }
+    CompletableFuture<Void> pending = decoding;
+    if (pending != null) {
+      after(pending, this::handleSingleRequest);
+    } else {
+      run(rpc.has(Rpc.Trait.BIDI) ? takeHalfCloseAction() : this::handleSingleRequest);
+    }
   }
 
   private synchronized Runnable takeHalfCloseAction() {
@@ -214,9 +242,11 @@ for (CallObserver.Events observer : observers) { observer.onRequest(message); }
   }
 
   @Override
-  public void pull(int requests) { MemoryBudget.Reservation previous = decoded;
-if (previous != null) { previous.set(0); // The handler is done with the previous request.
-}
+  public void pull(int requests) {
+    MemoryBudget.Reservation previous = decoded;
+    if (previous != null) {
+      previous.set(0); // The handler is done with the previous request.
+    }
     transport.pull(requests);
   }
 

@@ -40,10 +40,10 @@ public record Dispatcher(
     BooleanSupplier isLearner,
     Authenticator auth,
     Consumer<ClientId> rateLimit,
-    ClientMemory memory, ElementLimit elements,
+    ClientMemory memory,
+    ElementLimit elements,
     List<CallObserver> observers,
     RaftRuntime runtime) {
-  
 
   /** Starts a call whose headers have arrived. The transport must report its events to the result. */
   public CallTransport.Listener start(Rpc rpc, CallTransport transport) {

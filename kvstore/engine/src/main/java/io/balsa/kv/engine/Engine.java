@@ -1,7 +1,5 @@
 package io.balsa.kv.engine;
 
-import io.balsa.kv.request.ClusterMemory;
-import io.balsa.kv.call.ElementLimit;
 import io.balsa.kv.admin.AdminFeature;
 import io.balsa.kv.admin.CallTimers;
 import io.balsa.kv.api.KvError;
@@ -10,6 +8,7 @@ import io.balsa.kv.auth.AuthFeature;
 import io.balsa.kv.backup.BackupFeature;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.call.ElementLimit;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.call.LeaderRequirement;
 import io.balsa.kv.call.ReadinessGate;
@@ -29,6 +28,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.proto.admin.MemberDetails;
 import io.balsa.kv.quota.PrefixQuotas;
 import io.balsa.kv.quota.RateLimiter;
+import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
@@ -102,7 +102,9 @@ public final class Engine {
     this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
-    ClusterMemory smallest = new ClusterMemory(context, peers, config.memory()); this.auth = new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
+    ClusterMemory smallest = new ClusterMemory(context, peers, config.memory());
+    this.auth =
+        new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
     LeaseFeature leases = new LeaseFeature(context, peers, config.leases(), smallest);
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
@@ -112,7 +114,8 @@ public final class Engine {
     RequestValidator validator = new RequestValidator(config.txnOpsMax());
     List<Feature> own =
         List.of(
-            membership, smallest,
+            membership,
+            smallest,
             auth,
             leases,
             watches,
@@ -225,7 +228,8 @@ public final class Engine {
         context::isLearner,
         auth.authenticator(),
         rates::admit,
-        context.memory(), new ElementLimit(config.memory(), config.txnOpsMax()),
+        context.memory(),
+        new ElementLimit(config.memory(), config.txnOpsMax()),
         Stream.concat(Stream.of(timers), observers.stream()).toList(),
         context.runtime());
   }

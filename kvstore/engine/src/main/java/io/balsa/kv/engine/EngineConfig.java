@@ -1,12 +1,12 @@
 package io.balsa.kv.engine;
 
-import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.auth.AuthConfig;
 import io.balsa.kv.backup.BackupConfig;
 import io.balsa.kv.lease.LeaseConfig;
 import io.balsa.kv.maintenance.AutoCompactionConfig;
 import io.balsa.kv.maintenance.QuotaConfig;
 import io.balsa.kv.members.ClusterService;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.quota.QuotaSettings;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.watch.WatchConfig;
@@ -16,7 +16,7 @@ import io.balsa.raft.model.RaftConfig;
 public interface EngineConfig {
   RaftConfig raft();
 
-MemoryPlan memory();
+  MemoryPlan memory();
 
   RequestRouter.Limits requestLimits();
 

@@ -255,13 +255,14 @@ public final class KvService implements Feature {
   /** Starts a read immediately if it is serializable, and otherwise after a read barrier. */
   private <T> CompletableFuture<T> afterBarrier(
       boolean serializable, Call call, Consumer<CompletableFuture<T>> read) {
-    if (serializable) { CompletableFuture<T> response = new CompletableFuture<>();
+    if (serializable) {
+      CompletableFuture<T> response = new CompletableFuture<>();
       read.accept(response);
       return response;
     }
     PendingRead<T> pending = new PendingRead<>(read);
-var unused = router.readBarrier(call.loop()).whenComplete(pending);
-return pending;
+    var unused = router.readBarrier(call.loop()).whenComplete(pending);
+    return pending;
   }
 
   private static <T> T evaluate(

@@ -15,11 +15,11 @@ import java.util.function.Function;
 final class KeepAliveStream {
   static final int WINDOW = 128;
 
-/** So many renewals count as part of the call. A larger window needs a reservation. */
-static final int UNCOUNTED_WINDOW = 4;
+  /** So many renewals count as part of the call. A larger window needs a reservation. */
+  static final int UNCOUNTED_WINDOW = 4;
 
-/** The heap size of a renewal that waits for the leader. */
-private static final int RENEWAL_BYTES = 768;
+  /** The heap size of a renewal that waits for the leader. */
+  private static final int RENEWAL_BYTES = 768;
 
   private final BidiCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> call;
   private final Function<LeaseKeepAliveRequest, CompletableFuture<LeaseKeepAliveResponse>> renew;
@@ -28,9 +28,9 @@ private static final int RENEWAL_BYTES = 768;
   private final Deque<CompletableFuture<LeaseKeepAliveResponse>> inFlight = new ArrayDeque<>();
 
   /** Whether a request was pulled, but hasn't arrived yet. */
-private boolean isPulling = true;
+  private boolean isPulling = true;
 
-private int window = UNCOUNTED_WINDOW;
+  private int window = UNCOUNTED_WINDOW;
 
   private boolean isHalfClosed;
 
@@ -53,9 +53,11 @@ private int window = UNCOUNTED_WINDOW;
   private void onRequest(LeaseKeepAliveRequest request) {
     CompletableFuture<LeaseKeepAliveResponse> renewal = renew.apply(request);
     synchronized (this) {
-      inFlight.add(renewal); isPulling = false;
+      inFlight.add(renewal);
+      isPulling = false;
     }
-    var unused = renewal.whenComplete((response, failure) -> sendCompleted()); pullNext();
+    var unused = renewal.whenComplete((response, failure) -> sendCompleted());
+    pullNext();
   }
 
   private synchronized void onHalfClose() {
@@ -67,26 +69,37 @@ private int window = UNCOUNTED_WINDOW;
     while (!inFlight.isEmpty() && inFlight.element().isDone()) {
       var unused = inFlight.remove().whenComplete(this::send);
     }
-    if (inFlight.isEmpty() && window > UNCOUNTED_WINDOW) { window = UNCOUNTED_WINDOW; call.memory().reservation().set(0); } if (isHalfClosed && inFlight.isEmpty()) {
+    if (inFlight.isEmpty() && window > UNCOUNTED_WINDOW) {
+      window = UNCOUNTED_WINDOW;
+      call.memory().reservation().set(0);
+    }
+    if (isHalfClosed && inFlight.isEmpty()) {
       call.complete();
-    } else { pullNext(); }
+    } else {
+      pullNext();
+    }
   }
 
   /** Accepts no requests while the client doesn't read, because the transport buffers any number of unread responses. */
   private synchronized void pullNext() {
-if (!isPulling && call.isReady() && (inFlight.size() < window || tryWiden())) { isPulling = true; call.pull(1); }
-}
+    if (!isPulling && call.isReady() && (inFlight.size() < window || tryWiden())) {
+      isPulling = true;
+      call.pull(1);
+    }
+  }
 
-private boolean tryWiden() {
-if (window == WINDOW || !call.memory().reservation().tryExtend(2L * window * RENEWAL_BYTES)) { return false; }
-window *= 2;
-return true;
-}
+  private boolean tryWiden() {
+    if (window == WINDOW || !call.memory().reservation().tryExtend(2L * window * RENEWAL_BYTES)) {
+      return false;
+    }
+    window *= 2;
+    return true;
+  }
 
   private void send(LeaseKeepAliveResponse response, Throwable failure) {
     if (failure == null) {
       call.send(response);
-      
+
     } else {
       call.fail(failure);
     }

@@ -1,10 +1,10 @@
 package io.balsa.kv.lease;
 
-import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.call.Handlers;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.ClusterMemory;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
@@ -20,14 +20,17 @@ public final class LeaseFeature implements Feature {
   private final Lessor lessor;
   private final LeaseService service;
 
-  public LeaseFeature(MemberContext context, PeerCalls peers, LeaseConfig config, ClusterMemory smallest) {
+  public LeaseFeature(
+      MemberContext context, PeerCalls peers, LeaseConfig config, ClusterMemory smallest) {
     this.config = config;
     RaftRuntime runtime = context.runtime();
     this.lane = runtime.lane("lessor");
     this.lessor =
         new Lessor(
             Replica.of(context.node()), context.state().leases(), config, runtime::nanoTime, lane);
-    LeaseLimit limit = new LeaseLimit(context.state().leases(), context.memory().leases(), smallest::leaseBytesMax);
+    LeaseLimit limit =
+        new LeaseLimit(
+            context.state().leases(), context.memory().leases(), smallest::leaseBytesMax);
     context.state().addListener(lessor);
     context.state().addListener(limit);
     context.node().addListener(lessor::onStatus);

@@ -1,11 +1,11 @@
 package io.balsa.kv.lease;
 
-import java.util.function.LongSupplier;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.rows.LeaseRecord;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +22,8 @@ final class LeaseLimit implements ApplyListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaseLimit.class);
 
   private final LeaseView leases;
-  private final MemoryBudget budget; private final LongSupplier clusterBytesMax;
+  private final MemoryBudget budget;
+  private final LongSupplier clusterBytesMax;
   private final MemoryBudget.Reservation memory;
   private final AtomicBoolean isLogged = new AtomicBoolean();
 
@@ -33,11 +34,12 @@ final class LeaseLimit implements ApplyListener {
   private boolean isShortageLogged;
 
   /**
- * Must be called before further commands are applied.
- *
- * @param clusterBytesMax the budget of the smallest member
- */
-  LeaseLimit(LeaseView leases, MemoryBudget budget, LongSupplier clusterBytesMax) { this.clusterBytesMax = clusterBytesMax;
+   * Must be called before further commands are applied.
+   *
+   * @param clusterBytesMax the budget of the smallest member
+   */
+  LeaseLimit(LeaseView leases, MemoryBudget budget, LongSupplier clusterBytesMax) {
+    this.clusterBytesMax = clusterBytesMax;
     this.leases = leases;
     this.budget = budget;
     this.memory = budget.open();
@@ -67,7 +69,8 @@ final class LeaseLimit implements ApplyListener {
 
   /** Returns whether another lease may be granted. */
   boolean allowsAnother() {
-    long bytesMax = Math.min(budget.bytesMax(), clusterBytesMax.getAsLong()); long free = bytesMax - budget.used();
+    long bytesMax = Math.min(budget.bytesMax(), clusterBytesMax.getAsLong());
+    long free = bytesMax - budget.used();
     if (free >= LEASE_BYTES) {
       if (free > bytesMax / 10) {
         isLogged.set(false);

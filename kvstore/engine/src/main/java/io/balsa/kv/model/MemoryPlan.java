@@ -32,14 +32,14 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
   public enum Part {
     RESPONSES(1, 18, 30),
     REQUESTS(2, 8),
-/** What requests take beyond their size on the wire: their objects, and their decompressed bytes. */
-DECODED_REQUESTS(0, 2, 6),
-HEADERS(0, 1, 1),
+    /** What requests take beyond their size on the wire: their objects, and their decompressed bytes. */
+    DECODED_REQUESTS(0, 2, 6),
+    HEADERS(0, 1, 1),
     WATCHES(0, 6, 6),
     LEASES(0, 10, 8),
-/** Users, roles and permissions. */
-USERS(0, 2, 1),
-TOKENS(0, 1, 1),
+    /** Users, roles and permissions. */
+    USERS(0, 2, 1),
+    TOKENS(0, 1, 1),
     CONNECTIONS(0, 8, 8),
     CALLS(0, 9, 9),
     RAFT_INBOX(1, 2),
@@ -54,13 +54,16 @@ TOKENS(0, 1, 1),
 
     private final int commands;
     private final int percent;
-private final int percentBeyondBase;
+    private final int percentBeyondBase;
 
-    Part(int commands, int percent) { this(commands, percent, 0); }
+    Part(int commands, int percent) {
+      this(commands, percent, 0);
+    }
 
-Part(int commands, int percent, int percentBeyondBase) {
+    Part(int commands, int percent, int percentBeyondBase) {
       this.commands = commands;
-      this.percent = percent; this.percentBeyondBase = percentBeyondBase;
+      this.percent = percent;
+      this.percentBeyondBase = percentBeyondBase;
     }
   }
 
@@ -115,8 +118,10 @@ Part(int commands, int percent, int percentBeyondBase) {
 
   public long bytes(Part part) {
     long shared = sharedBytes(heapBytes, commandBytes, hasArchive);
-long base = Math.min(shared, sharedBytes(baseBytes, 0, false));
-return (long) part.commands * commandBytes + base / 100 * part.percent + (shared - base) / 100 * part.percentBeyondBase;
+    long base = Math.min(shared, sharedBytes(baseBytes, 0, false));
+    return (long) part.commands * commandBytes
+        + base / 100 * part.percent
+        + (shared - base) / 100 * part.percentBeyondBase;
   }
 
   /** The heap for the chunks of the snapshots that are being sent or received. */

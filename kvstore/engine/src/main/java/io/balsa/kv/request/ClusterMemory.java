@@ -1,64 +1,93 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.proto.peer.MemoryLimits;
-import io.balsa.kv.proto.Member;
+import io.balsa.kv.call.Handlers;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
-import io.balsa.kv.call.Handlers;
+import io.balsa.kv.proto.Member;
+import io.balsa.kv.proto.peer.MemoryLimits;
 import java.time.Duration;
 import java.util.Map;
-import java.util.function.ToLongFunction;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 
 /**
  * The memory of the smallest member for leases and users, which each member must be able to hold. These limits are checked
  * before a proposal, never when a command is applied, so members needn't agree on them. Thread-safe.
  */
 public final class ClusterMemory implements Feature {
-private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
 
-private final MemberContext context;
-private final PeerCalls peers;
-private final MemoryLimits own;
+  private final MemberContext context;
+  private final PeerCalls peers;
+  private final MemoryLimits own;
 
-/** A member that is down keeps its entry, because it will have to apply the same commands. */
-private final Map<Long, MemoryLimits> others = new ConcurrentHashMap<>();
+  /** A member that is down keeps its entry, because it will have to apply the same commands. */
+  private final Map<Long, MemoryLimits> others = new ConcurrentHashMap<>();
 
-private volatile long refreshedNanos;
+  private volatile long refreshedNanos;
 
-public ClusterMemory(MemberContext context, PeerCalls peers, MemoryPlan plan) {
-this.context = context; this.peers = peers;
-this.own = MemoryLimits.newBuilder().setMemberId(context.self().value()).setLeases(plan.bytes(Part.LEASES)).setUsers(plan.bytes(Part.USERS)).build();
-this.refreshedNanos = context.runtime().nanoTime();
-peers.serve(PeerMethod.MEMORY_LIMITS, (limits, caller) -> { remember(limits); return CompletableFuture.completedFuture(own); });
-}
+  public ClusterMemory(MemberContext context, PeerCalls peers, MemoryPlan plan) {
+    this.context = context;
+    this.peers = peers;
+    this.own =
+        MemoryLimits.newBuilder()
+            .setMemberId(context.self().value())
+            .setLeases(plan.bytes(Part.LEASES))
+            .setUsers(plan.bytes(Part.USERS))
+            .build();
+    this.refreshedNanos = context.runtime().nanoTime();
+    peers.serve(
+        PeerMethod.MEMORY_LIMITS,
+        (limits, caller) -> {
+          remember(limits);
+          return CompletableFuture.completedFuture(own);
+        });
+  }
 
-@Override public void serve(Handlers handlers) {}
+  @Override
+  public void serve(Handlers handlers) {}
 
-@Override public void onReady() { refresh(); }
+  @Override
+  public void onReady() {
+    refresh();
+  }
 
-public long leaseBytesMax() { return smallest(MemoryLimits::getLeases); }
+  public long leaseBytesMax() {
+    return smallest(MemoryLimits::getLeases);
+  }
 
-public long userBytesMax() { return smallest(MemoryLimits::getUsers); }
+  public long userBytesMax() {
+    return smallest(MemoryLimits::getUsers);
+  }
 
-private long smallest(ToLongFunction<MemoryLimits> part) {
-if (context.runtime().nanoTime() - refreshedNanos > REFRESH_INTERVAL.toNanos()) { refresh(); }
-long bytes = part.applyAsLong(own);
-for (MemoryLimits other : others.values()) { bytes = Math.min(bytes, part.applyAsLong(other)); }
-return bytes;
-}
+  private long smallest(ToLongFunction<MemoryLimits> part) {
+    if (context.runtime().nanoTime() - refreshedNanos > REFRESH_INTERVAL.toNanos()) {
+      refresh();
+    }
+    long bytes = part.applyAsLong(own);
+    for (MemoryLimits other : others.values()) {
+      bytes = Math.min(bytes, part.applyAsLong(other));
+    }
+    return bytes;
+  }
 
-private void refresh() {
-refreshedNanos = context.runtime().nanoTime();
-others.keySet().retainAll(context.members().members().stream().map(Member::getID).toList());
-for (Member member : context.members().members()) {
-MemberId id = new MemberId(member.getID());
-if (!id.equals(context.self())) {
-var unused = peers.call(id.toNodeId(), PeerMethod.MEMORY_LIMITS, own, null, REFRESH_INTERVAL).thenAccept(this::remember);
-}}
-}
+  private void refresh() {
+    refreshedNanos = context.runtime().nanoTime();
+    others.keySet().retainAll(context.members().members().stream().map(Member::getID).toList());
+    for (Member member : context.members().members()) {
+      MemberId id = new MemberId(member.getID());
+      if (!id.equals(context.self())) {
+        var unused =
+            peers
+                .call(id.toNodeId(), PeerMethod.MEMORY_LIMITS, own, null, REFRESH_INTERVAL)
+                .thenAccept(this::remember);
+      }
+    }
+  }
 
-private void remember(MemoryLimits limits) { others.put(limits.getMemberId(), limits); }
+  private void remember(MemoryLimits limits) {
+    others.put(limits.getMemberId(), limits);
+  }
 }

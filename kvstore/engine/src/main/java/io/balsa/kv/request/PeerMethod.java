@@ -1,6 +1,5 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.proto.peer.MemoryLimits;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
@@ -13,6 +12,7 @@ import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.MoveLeaderRequest;
 import io.balsa.kv.proto.MoveLeaderResponse;
 import io.balsa.kv.proto.admin.MemberDetails;
+import io.balsa.kv.proto.peer.MemoryLimits;
 import io.balsa.kv.proto.peer.StateHashes;
 
 /**
@@ -44,6 +44,7 @@ public record PeerMethod<Q extends Message, R extends Message>(
   public static final PeerMethod<Empty, MemberDetails> DETAILS =
       new PeerMethod<>("Details", Empty.parser(), MemberDetails.parser());
 
-/** Each side tells the other its own limits. */
-public static final PeerMethod<MemoryLimits, MemoryLimits> MEMORY_LIMITS = new PeerMethod<>("MemoryLimits", MemoryLimits.parser(), MemoryLimits.parser());
+  /** Each side tells the other its own limits. */
+  public static final PeerMethod<MemoryLimits, MemoryLimits> MEMORY_LIMITS =
+      new PeerMethod<>("MemoryLimits", MemoryLimits.parser(), MemoryLimits.parser());
 }

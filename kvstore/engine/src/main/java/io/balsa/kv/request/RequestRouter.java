@@ -252,8 +252,10 @@ public final class RequestRouter implements AutoCloseable {
         return;
       }
       if (isCancelled()) { // The call has released the memory of its request.
-fail(KvError.REQUEST_CANCELED.exception()); return; }
-leaderTerm = retries.leaderTerm();
+        fail(KvError.REQUEST_CANCELED.exception());
+        return;
+      }
+      leaderTerm = retries.leaderTerm();
       var unused = attempt().whenComplete(this);
     }
 

@@ -15,7 +15,9 @@ import io.balsa.kv.model.MemoryPlan.Part;
  */
 public record ClientMemory(
     MemoryBudget responses,
-    MemoryBudget requests, MemoryBudget decodedRequests, MemoryBudget headers,
+    MemoryBudget requests,
+    MemoryBudget decodedRequests,
+    MemoryBudget headers,
     MemoryBudget watches,
     MemoryBudget leases,
     ClientRejections rejections) {
@@ -28,13 +30,28 @@ public record ClientMemory(
           new ClientRejections());
 
   /** Gives decoded requests and headers as much memory as {@code requests} each. */
-public ClientMemory(MemoryBudget responses, MemoryBudget requests, MemoryBudget watches, MemoryBudget leases, ClientRejections rejections) {
-this(responses, requests, new MemoryBudget(requests.bytesMax()), new MemoryBudget(requests.bytesMax()), watches, leases, rejections); }
+  public ClientMemory(
+      MemoryBudget responses,
+      MemoryBudget requests,
+      MemoryBudget watches,
+      MemoryBudget leases,
+      ClientRejections rejections) {
+    this(
+        responses,
+        requests,
+        new MemoryBudget(requests.bytesMax()),
+        new MemoryBudget(requests.bytesMax()),
+        watches,
+        leases,
+        rejections);
+  }
 
-public static ClientMemory of(MemoryPlan plan) {
+  public static ClientMemory of(MemoryPlan plan) {
     return new ClientMemory(
         new MemoryBudget(plan.bytes(Part.RESPONSES)),
-        new MemoryBudget(plan.bytes(Part.REQUESTS)), new MemoryBudget(plan.bytes(Part.DECODED_REQUESTS)), new MemoryBudget(plan.bytes(Part.HEADERS)),
+        new MemoryBudget(plan.bytes(Part.REQUESTS)),
+        new MemoryBudget(plan.bytes(Part.DECODED_REQUESTS)),
+        new MemoryBudget(plan.bytes(Part.HEADERS)),
         new MemoryBudget(plan.bytes(Part.WATCHES)),
         new MemoryBudget(plan.bytes(Part.LEASES)),
         new ClientRejections());

@@ -20,9 +20,9 @@ public final class MemoryBudget {
   public static final long SMALL_BYTES = 64 << 10;
 
   /** The size of a message must fit into an {@code int}, with room for its envelope. */
-private static final long MESSAGE_BYTES_MAX = 2000L << 20;
+  private static final long MESSAGE_BYTES_MAX = 2000L << 20;
 
-public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4);
+  public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4);
 
   private final long bytesMax;
 
@@ -56,7 +56,8 @@ public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4
 
   /** Returns the limit for results that are created first, and then {@linkplain Reservation#tryOverdraw reserved}. */
   public synchronized ResultMemory spare() {
-    return ResultMemory.of(Math.min(MESSAGE_BYTES_MAX, Math.max(0, bytesMax - used) + overdraftMax - overdraft));
+    return ResultMemory.of(
+        Math.min(MESSAGE_BYTES_MAX, Math.max(0, bytesMax - used) + overdraftMax - overdraft));
   }
 
   /** Whether the budget is full, and more than half of the overdraft is in use. */
@@ -73,9 +74,11 @@ public static final MemoryBudget UNLIMITED = new MemoryBudget(Long.MAX_VALUE / 4
   }
 
   /** The most memory that a single message can get. */
-public long messageBytesMax() { return Math.min(bytesMax, MESSAGE_BYTES_MAX); }
+  public long messageBytesMax() {
+    return Math.min(bytesMax, MESSAGE_BYTES_MAX);
+  }
 
-/** The reserved bytes. May exceed the budget, because some memory can be measured only after its allocation. */
+  /** The reserved bytes. May exceed the budget, because some memory can be measured only after its allocation. */
   public synchronized long used() {
     return used;
   }

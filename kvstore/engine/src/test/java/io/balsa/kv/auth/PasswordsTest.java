@@ -1,24 +1,24 @@
 package io.balsa.kv.auth;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.CompletableFuture;
-import io.balsa.kv.rpc.ClientId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.raft.runtime.ThreadRuntime;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 final class PasswordsTest {
   private static final ClientId CLIENT = new ClientId("", "10.0.0.1");
 
-@AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
+  @AutoClose private final ThreadRuntime runtime = new ThreadRuntime();
   private final Passwords passwords = new Passwords(runtime, 2, 4);
 
   private boolean matches(String password, String hash) {
@@ -67,14 +67,20 @@ final class PasswordsTest {
     assertThat(matches("x", "not a hash")).isFalse();
   }
 
-@Test void floodOfLoginsNeitherExcludesNorDelaysAnotherClient() {
-CompletableFuture<Boolean> resume = new CompletableFuture<>();
-AtomicInteger served = new AtomicInteger();
-for (int i = 0; i < 2000; i++) { var unused = passwords.matchesUnknownUser(CLIENT, "x", () -> served.incrementAndGet() > 0 && resume.join()); }
+  @Test
+  void floodOfLoginsNeitherExcludesNorDelaysAnotherClient() {
+    CompletableFuture<Boolean> resume = new CompletableFuture<>();
+    AtomicInteger served = new AtomicInteger();
+    for (int i = 0; i < 2000; i++) {
+      var unused =
+          passwords.matchesUnknownUser(
+              CLIENT, "x", () -> served.incrementAndGet() > 0 && resume.join());
+    }
 
-CompletableFuture<Integer> servedBefore = passwords.hash(new ClientId("", "10.0.0.2"), "x").thenApply(hash -> served.get());
-resume.complete(true);
+    CompletableFuture<Integer> servedBefore =
+        passwords.hash(new ClientId("", "10.0.0.2"), "x").thenApply(hash -> served.get());
+    resume.complete(true);
 
-assertThat(servedBefore.join()).isLessThanOrEqualTo(2);
-}
+    assertThat(servedBefore.join()).isLessThanOrEqualTo(2);
+  }
 }

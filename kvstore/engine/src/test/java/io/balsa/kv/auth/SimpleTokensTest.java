@@ -126,7 +126,12 @@ final class SimpleTokensTest {
     now.addAndGet(TTL.toNanos() + 1);
     SimpleTokens restarted =
         new SimpleTokens(
-            router, () -> state.lastApplied().index(), TTL, 10_000, now::get, runtime::secureRandom);
+            router,
+            () -> state.lastApplied().index(),
+            TTL,
+            10_000,
+            now::get,
+            runtime::secureRandom);
     restarted.onIssued(issuedTokens.get(0));
     assertThat(restarted.resolve(token, state.auth()).getUser()).isEqualTo("u");
     now.addAndGet(TTL.toNanos() + 1);
@@ -141,13 +146,16 @@ final class SimpleTokensTest {
         .isEqualTo(state.auth().revision());
   }
 
-@Test void leastRecentlyUsedTokensAreRemovedWhenMemoryIsFull() {
-String used = issue(); String idle = issue();
-for (int i = 0; i < 100; i++) {
-now.incrementAndGet();
-assertThat(tokens.resolve(issue(), state.auth())).isEqualTo(tokens.resolve(used, state.auth()));
-}
+  @Test
+  void leastRecentlyUsedTokensAreRemovedWhenMemoryIsFull() {
+    String used = issue();
+    String idle = issue();
+    for (int i = 0; i < 100; i++) {
+      now.incrementAndGet();
+      assertThat(tokens.resolve(issue(), state.auth()))
+          .isEqualTo(tokens.resolve(used, state.auth()));
+    }
 
-assertInvalid(() -> tokens.resolve(idle, state.auth()));
-}
+    assertInvalid(() -> tokens.resolve(idle, state.auth()));
+  }
 }

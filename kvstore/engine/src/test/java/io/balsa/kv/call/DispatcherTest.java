@@ -1,21 +1,21 @@
 package io.balsa.kv.call;
 
-import java.util.Collections;
-import io.balsa.kv.proto.Compare;
-import com.google.protobuf.ByteString;
-import io.balsa.kv.proto.TxnRequest;
-import io.balsa.kv.proto.PutRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
+import io.balsa.kv.proto.Compare;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.FollowedAuth;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.auth.AuthState;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -131,40 +131,51 @@ final class DispatcherTest {
     assertThat(member.outcomes).extracting(CallStatus::code).containsExactly(Code.CANCELLED);
   }
 
-private static TxnRequest txnOf(int compares) { return TxnRequest.newBuilder().addAllCompare(Collections.nCopies(compares, Compare.getDefaultInstance())).build(); }
+  private static TxnRequest txnOf(int compares) {
+    return TxnRequest.newBuilder()
+        .addAllCompare(Collections.nCopies(compares, Compare.getDefaultInstance()))
+        .build();
+  }
 
-@Test void smallRequestWithManyElementsWaitsForMemory() {
-member.handlers.unary(Rpc.TXN, this::handle);
-ScriptedClient first = start(Rpc.TXN); ScriptedClient second = start(Rpc.TXN);
-first.sendOnly(txnOf(2000)); second.sendOnly(txnOf(1999));
-assertThat(handled.size()).isEqualTo(1);
+  @Test
+  void smallRequestWithManyElementsWaitsForMemory() {
+    member.handlers.unary(Rpc.TXN, this::handle);
+    ScriptedClient first = start(Rpc.TXN);
+    ScriptedClient second = start(Rpc.TXN);
+    first.sendOnly(txnOf(2000));
+    second.sendOnly(txnOf(1999));
+    assertThat(handled.size()).isEqualTo(1);
 
-first.events.onEnd();
-assertThat(handled).containsExactly(txnOf(2000), txnOf(1999));
+    first.events.onEnd();
+    assertThat(handled).containsExactly(txnOf(2000), txnOf(1999));
 
-second.events.onEnd();
-assertThat(member.dispatcher.memory().decodedRequests().used()).isZero();
-}
+    second.events.onEnd();
+    assertThat(member.dispatcher.memory().decodedRequests().used()).isZero();
+  }
 
-@Test void compressedRequestsAreRefusedWhenTheirContentsDoNotFit() {
-PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[300_000])).build();
-ScriptedClient first = start(Rpc.PUT); ScriptedClient second = start(Rpc.PUT);
+  @Test
+  void compressedRequestsAreRefusedWhenTheirContentsDoNotFit() {
+    PutRequest put =
+        PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[300_000])).build();
+    ScriptedClient first = start(Rpc.PUT);
+    ScriptedClient second = start(Rpc.PUT);
 
-first.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
-second.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
+    first.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
+    second.events.onRequest(new EncodedRequest(put, put.toByteArray(), true));
 
-assertThat(first.end).isNotDone();
-assertThat(second.end).isCompletedWithValue(CallStatus.of(KvError.TOO_MANY_REQUESTS));
-}
+    assertThat(first.end).isNotDone();
+    assertThat(second.end).isCompletedWithValue(CallStatus.of(KvError.TOO_MANY_REQUESTS));
+  }
 
-@Test void largeInputIsRefusedOnceItsCallTurnsOutToHaveNoUser() {
-enableAuthentication();
-member.barrier = Optional.of(new CompletableFuture<>());
-ScriptedClient client = start(Rpc.PUT);
-assertThat(client.events.acceptsLargeInput()).isTrue();
+  @Test
+  void largeInputIsRefusedOnceItsCallTurnsOutToHaveNoUser() {
+    enableAuthentication();
+    member.barrier = Optional.of(new CompletableFuture<>());
+    ScriptedClient client = start(Rpc.PUT);
+    assertThat(client.events.acceptsLargeInput()).isTrue();
 
-member.barrier.orElseThrow().complete(null);
+    member.barrier.orElseThrow().complete(null);
 
-assertThat(client.end).isCompletedWithValue(NO_USER);
-}
+    assertThat(client.end).isCompletedWithValue(NO_USER);
+  }
 }

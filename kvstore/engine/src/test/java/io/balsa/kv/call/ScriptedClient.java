@@ -25,14 +25,16 @@ public final class ScriptedClient implements CallTransport {
   /** Receives an element each time the handler finds that the client isn't ready. */
   final BlockingQueue<Boolean> notReady = new LinkedBlockingQueue<>();
 
-  private final Map<String, String> headers; private final Authenticator auth;
+  private final Map<String, String> headers;
+  private final Authenticator auth;
 
   public ScriptedClient(Dispatcher dispatcher, Rpc rpc) {
     this(dispatcher, rpc, Map.of());
   }
 
   ScriptedClient(Dispatcher dispatcher, Rpc rpc, Map<String, String> headers) {
-    this.headers = headers; this.auth = dispatcher.auth();
+    this.headers = headers;
+    this.auth = dispatcher.auth();
     this.events = dispatcher.start(rpc, this);
   }
 
@@ -83,5 +85,8 @@ public final class ScriptedClient implements CallTransport {
     end.complete(status);
   }
 
-@Override public boolean isAnonymous() { return auth.state().enabled(); }
+  @Override
+  public boolean isAnonymous() {
+    return auth.state().enabled();
+  }
 }

@@ -1,7 +1,7 @@
 package io.balsa.kv.call;
 
-import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientMemory;
@@ -51,7 +51,9 @@ public final class TestMember implements Authenticator {
             () -> false,
             this,
             client -> {},
-            new ClientMemory(budget, budget, budget, budget, budget, budget, new ClientRejections()), new ElementLimit(MemoryPlan.DEFAULT, 128),
+            new ClientMemory(
+                budget, budget, budget, budget, budget, budget, new ClientRejections()),
+            new ElementLimit(MemoryPlan.DEFAULT, 128),
             List.of((rpc, transport) -> (status, nanos) -> outcomes.add(status)),
             runtime);
   }

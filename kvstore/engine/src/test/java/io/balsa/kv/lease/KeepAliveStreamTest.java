@@ -1,6 +1,5 @@
 package io.balsa.kv.lease;
 
-import io.balsa.kv.rpc.MemoryBudget;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.call.BidiCall;
@@ -9,6 +8,7 @@ import io.balsa.kv.call.ScriptedClient;
 import io.balsa.kv.call.TestMember;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.LeaseKeepAliveResponse;
+import io.balsa.kv.rpc.MemoryBudget;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -28,31 +28,38 @@ final class KeepAliveStreamTest {
   @Test
   void acceptsNoFurtherRequestsWhileClientDoesNotRead() {
     assertThat(renewWhilePulled(call)).isEqualTo(1);
-assertThat(call.sent).hasSize(1);
+    assertThat(call.sent).hasSize(1);
 
-call.ready = true; call.events.onReady();
-assertThat(call.pulled.get()).isEqualTo(2);
-}
+    call.ready = true;
+    call.events.onReady();
+    assertThat(call.pulled.get()).isEqualTo(2);
+  }
 
-@Test void renewalsInFlightAreLimitedByTheWindowAndByMemory() {
-assertThat(renewWhilePulled(withoutAnswers(new MemoryBudget(1 << 20)))).isEqualTo(KeepAliveStream.WINDOW);
+  @Test
+  void renewalsInFlightAreLimitedByTheWindowAndByMemory() {
+    assertThat(renewWhilePulled(withoutAnswers(new MemoryBudget(1 << 20))))
+        .isEqualTo(KeepAliveStream.WINDOW);
 
-MemoryBudget full = new MemoryBudget(1 << 20);
-full.open().set(1 << 20);
-assertThat(renewWhilePulled(withoutAnswers(full))).isEqualTo(KeepAliveStream.UNCOUNTED_WINDOW);
-}
+    MemoryBudget full = new MemoryBudget(1 << 20);
+    full.open().set(1 << 20);
+    assertThat(renewWhilePulled(withoutAnswers(full))).isEqualTo(KeepAliveStream.UNCOUNTED_WINDOW);
+  }
 
-private static ScriptedClient withoutAnswers(MemoryBudget budget) {
-TestMember member = new TestMember(budget);
-member.handlers.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>bidi(Rpc.LEASE_KEEP_ALIVE, call -> KeepAliveStream.start(call, request -> new CompletableFuture<>()));
-ScriptedClient client = new ScriptedClient(member.dispatcher, Rpc.LEASE_KEEP_ALIVE);
-client.ready = true;
-return client;
-}
+  private static ScriptedClient withoutAnswers(MemoryBudget budget) {
+    TestMember member = new TestMember(budget);
+    member.handlers.<LeaseKeepAliveRequest, LeaseKeepAliveResponse>bidi(
+        Rpc.LEASE_KEEP_ALIVE,
+        call -> KeepAliveStream.start(call, request -> new CompletableFuture<>()));
+    ScriptedClient client = new ScriptedClient(member.dispatcher, Rpc.LEASE_KEEP_ALIVE);
+    client.ready = true;
+    return client;
+  }
 
-private static int renewWhilePulled(ScriptedClient client) {
-int sent = 0;
-for (; sent < client.pulled.get(); sent++) { client.events.onRequest(LeaseKeepAliveRequest.getDefaultInstance()); }
-return sent;
-}
+  private static int renewWhilePulled(ScriptedClient client) {
+    int sent = 0;
+    for (; sent < client.pulled.get(); sent++) {
+      client.events.onRequest(LeaseKeepAliveRequest.getDefaultInstance());
+    }
+    return sent;
+  }
 }

@@ -51,13 +51,15 @@ final class MemoryPlanTest {
         .hasMessageContaining("reduce --max-request-bytes");
   }
 
-@Test void heapBeyondTheBaseRaisesLimitsButEnlargesNoCache() {
-MemoryPlan small = new MemoryPlan(1024L * MIB, 512 * MIB, COMMAND_BYTES, false);
-MemoryPlan large = new MemoryPlan(16_384L * MIB, 512 * MIB, COMMAND_BYTES, false);
+  @Test
+  void heapBeyondTheBaseRaisesLimitsButEnlargesNoCache() {
+    MemoryPlan small = new MemoryPlan(1024L * MIB, 512 * MIB, COMMAND_BYTES, false);
+    MemoryPlan large = new MemoryPlan(16_384L * MIB, 512 * MIB, COMMAND_BYTES, false);
 
-assertThat(large.bytes(Part.RESPONSES)).isGreaterThan(2048L * MIB);
-assertThat(large.heapBytesPlanned()).isLessThan(large.heapBytes());
-assertThat(large.valueCacheBytes()).isEqualTo(MemoryPlan.DEFAULT.valueCacheBytes());
-assertThat(List.of(Part.RANGE_CACHE, Part.VERSION_CACHE, Part.LOG_ENTRIES)).allMatch(part -> large.bytes(part) == small.bytes(part));
-}
+    assertThat(large.bytes(Part.RESPONSES)).isGreaterThan(2048L * MIB);
+    assertThat(large.heapBytesPlanned()).isLessThan(large.heapBytes());
+    assertThat(large.valueCacheBytes()).isEqualTo(MemoryPlan.DEFAULT.valueCacheBytes());
+    assertThat(List.of(Part.RANGE_CACHE, Part.VERSION_CACHE, Part.LOG_ENTRIES))
+        .allMatch(part -> large.bytes(part) == small.bytes(part));
+  }
 }

@@ -1,11 +1,11 @@
 package io.balsa.kv.http;
 
-import org.jspecify.annotations.Nullable;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Converts HTTP headers to the headers of a call. Stateless. */
 final class GatewayMetadata {
@@ -37,9 +37,12 @@ final class GatewayMetadata {
   }
 
   /** Returns the token that a call with these headers would have. */
-static @Nullable String token(HttpHeaders headers) { Map<String, String> metadata = of(headers); return metadata.getOrDefault(TOKEN, metadata.get("authorization")); }
+  static @Nullable String token(HttpHeaders headers) {
+    Map<String, String> metadata = of(headers);
+    return metadata.getOrDefault(TOKEN, metadata.get("authorization"));
+  }
 
-/** Like {@link #of}, and reads a token from the subprotocols. */
+  /** Like {@link #of}, and reads a token from the subprotocols. */
   static Map<String, String> ofWebSocket(HttpHeaders headers) {
     Map<String, String> metadata = of(headers);
     String[] protocols = headers.get(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, "").split(",", 2);

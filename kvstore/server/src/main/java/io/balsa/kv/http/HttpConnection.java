@@ -1,10 +1,8 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.call.EncodedRequest;
-import java.util.function.Consumer;
-import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.balsa.kv.http.json.JsonFramer;
+import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -19,6 +17,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpDecoderConfig;
@@ -39,6 +38,7 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,7 +71,7 @@ public final class HttpConnection extends ChannelDuplexHandler {
 
   private final HttpHandler handler;
   private final int bodyBytesMax;
-  
+
   private final Consumer<Object> onDecoded;
   private final MemoryBudget.Reservation memory;
   private final Deque<HttpObject> queued = new ArrayDeque<>();
@@ -82,8 +82,8 @@ public final class HttpConnection extends ChannelDuplexHandler {
   private ByteBuf body = Unpooled.EMPTY_BUFFER;
   private boolean isTooLarge;
 
-/** Set if the body is too large only because the client has no user. */
-private @Nullable CallStatus refusal;
+  /** Set if the body is too large only because the client has no user. */
+  private @Nullable CallStatus refusal;
 
   /** Set while a body is being received that is a stream of requests. */
   private @Nullable JsonFramer framer;
@@ -103,12 +103,8 @@ private @Nullable CallStatus refusal;
   private @Nullable ScheduledFuture<?> requestTimeout;
 
   private HttpConnection(
-      HttpHandler handler,
-      int bodyBytesMax,
-      
-      MemoryBudget requests,
-      Consumer<Object> onDecoded) {
-    
+      HttpHandler handler, int bodyBytesMax, MemoryBudget requests, Consumer<Object> onDecoded) {
+
     this.onDecoded = onDecoded;
     this.memory = requests.open();
     this.handler = handler;
@@ -119,11 +115,8 @@ private @Nullable CallStatus refusal;
    * Like {@link #addTo}, for the channel of an HTTP/2 stream, whose input is already decoded.
    */
   public static void addToStream(
-      ChannelPipeline pipeline,
-      HttpHandler handler,
-      int bodyBytesMax,
-      
-      MemoryBudget requests) {
+      ChannelPipeline pipeline, HttpHandler handler, int bodyBytesMax, MemoryBudget requests) {
+
     pipeline.addLast(
         new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS),
         new HttpConnection(handler, bodyBytesMax, requests, part -> {}));
@@ -132,31 +125,38 @@ private @Nullable CallStatus refusal;
   /** Adds the HTTP/1.1 handlers to a connection. {@code requests} limits the memory of all large requests. */
   public static void addTo(
       ChannelPipeline pipeline, HttpHandler handler, int bodyBytesMax, MemoryBudget requests) {
-    IncompleteHeaders incomplete = IncompleteHeaders.ofHttp1(ClientSession.of(pipeline.channel()).headers());
+    IncompleteHeaders incomplete =
+        IncompleteHeaders.ofHttp1(ClientSession.of(pipeline.channel()).headers());
     pipeline
         .addLast(incomplete)
         .addLast(new IdleStateHandler(true, 0, 0, IDLE_SECONDS_MAX, TimeUnit.SECONDS))
         .addLast(new BinaryInputCheck())
         .addLast(new HttpServerCodec(decoderConfig(incomplete)))
         .addLast(new HttpServerKeepAliveHandler())
-        .addLast(
-            new HttpConnection(
-                handler, bodyBytesMax, requests, incomplete::onPart));
+        .addLast(new HttpConnection(handler, bodyBytesMax, requests, incomplete::onPart));
   }
 
   /** Hand-written probes end their lines without a carriage return. The lines that frame chunks still need one. */
-  private static HttpDecoderConfig decoderConfig(IncompleteHeaders incomplete) { return new HttpDecoderConfig().setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory(), incomplete)).setTrailersFactory(counting(DefaultHttpHeadersFactory.trailersFactory(), incomplete))
+  private static HttpDecoderConfig decoderConfig(IncompleteHeaders incomplete) {
+    return new HttpDecoderConfig()
+        .setHeadersFactory(counting(DefaultHttpHeadersFactory.headersFactory(), incomplete))
+        .setTrailersFactory(counting(DefaultHttpHeadersFactory.trailersFactory(), incomplete))
         .setMaxInitialLineLength(HEADER_BYTES_MAX)
         .setMaxHeaderSize(HEADER_BYTES_MAX)
         .setAllowDuplicateContentLengths(true) // Only equal ones.
         .setStrictLineParsing(false);
   }
 
-  private static DefaultHttpHeadersFactory counting(DefaultHttpHeadersFactory headers, IncompleteHeaders incomplete) {
-return headers.withNameValidator(name -> { incomplete.onHeader(); headers.getNameValidator().validateName(name); });
-}
+  private static DefaultHttpHeadersFactory counting(
+      DefaultHttpHeadersFactory headers, IncompleteHeaders incomplete) {
+    return headers.withNameValidator(
+        name -> {
+          incomplete.onHeader();
+          headers.getNameValidator().validateName(name);
+        });
+  }
 
-@Override
+  @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     startRequestTimeout(ctx);
   }
@@ -241,7 +241,8 @@ return headers.withNameValidator(name -> { incomplete.onHeader(); headers.getNam
       reject(ctx, HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    head = request; refusal = null;
+    head = request;
+    refusal = null;
     isTooLarge = framer == null && HttpUtil.getContentLength(request, -1L) > bodyBytesMax;
     if (HttpUtil.is100ContinueExpected(request)) {
       if (isTooLarge) {
@@ -268,9 +269,13 @@ return headers.withNameValidator(name -> { incomplete.onHeader(); headers.getNam
       return true;
     }
     HttpRequest request = head;
-    if (request != null && ClientSession.of(ctx.channel()).isAnonymous()) { identify(ctx, request); return false; } long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
+    if (request != null && ClientSession.of(ctx.channel()).isAnonymous()) {
+      identify(ctx, request);
+      return false;
+    }
+    long announced = request == null ? -1 : HttpUtil.getContentLength(request, -1L);
     long estimate = received <= MemoryBudget.SMALL_BYTES ? received : bodyBytesMax;
-long needed = BODY_COPIES * Math.min(announced < 0 ? estimate : announced, bodyBytesMax);
+    long needed = BODY_COPIES * Math.min(announced < 0 ? estimate : announced, bodyBytesMax);
     if (memory.tryExtend(needed)) {
       return true;
     }
@@ -280,16 +285,24 @@ long needed = BODY_COPIES * Math.min(announced < 0 ? estimate : announced, bodyB
   }
 
   /** Pauses the input until the request's token is verified. Without a user, the body is then discarded. */
-private void identify(ChannelHandlerContext ctx, HttpRequest request) {
-awaitsMemory = true;
-String token = GatewayMetadata.token(request.headers());
-var unused = ClientSession.of(ctx.channel()).identify(token).whenCompleteAsync((identified, failure) -> {
-if (failure != null) { isTooLarge = true; refusal = CallStatus.of(failure); }
-onMemory(ctx);
-}, ctx.executor());
-}
+  private void identify(ChannelHandlerContext ctx, HttpRequest request) {
+    awaitsMemory = true;
+    String token = GatewayMetadata.token(request.headers());
+    var unused =
+        ClientSession.of(ctx.channel())
+            .identify(token)
+            .whenCompleteAsync(
+                (identified, failure) -> {
+                  if (failure != null) {
+                    isTooLarge = true;
+                    refusal = CallStatus.of(failure);
+                  }
+                  onMemory(ctx);
+                },
+                ctx.executor());
+  }
 
-private void onMemory(ChannelHandlerContext ctx) {
+  private void onMemory(ChannelHandlerContext ctx) {
     awaitsMemory = false;
     if (!isClosing) {
       // The client couldn't send while it waited, and the timeout may have expired in the meantime.
@@ -383,7 +396,9 @@ private void onMemory(ChannelHandlerContext ctx) {
         .setOption(
             ChannelOption.ALLOW_HALF_CLOSURE,
             exchange.isGetOrHead() && !exchange.isWebSocketRequest());
-    if (refusal != null) { exchange.refuseBody(refusal); } else if (isTooLarge) {
+    if (refusal != null) {
+      exchange.refuseBody(refusal);
+    } else if (isTooLarge) {
       exchange.respond(
           HttpReply.text(
               HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE,

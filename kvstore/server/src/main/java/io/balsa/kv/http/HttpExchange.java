@@ -53,7 +53,8 @@ public final class HttpExchange {
   private final HttpRequest head;
   private final String path;
   private final Map<String, List<String>> parameters;
-  private final byte[] body; private @Nullable CallStatus bodyRefusal;
+  private final byte[] body;
+  private @Nullable CallStatus bodyRefusal;
   private final CompletableFuture<Void> clientDisconnected = new CompletableFuture<>();
 
   private final HttpHeaders extraHeaders = new DefaultHttpHeaders();
@@ -152,12 +153,18 @@ public final class HttpExchange {
     return connection().pipeline().get(SslHandler.class) != null;
   }
 
-ClientSession session() { return ClientSession.of(channel); }
+  ClientSession session() {
+    return ClientSession.of(channel);
+  }
 
-void refuseBody(CallStatus reason) { bodyRefusal = reason; }
+  void refuseBody(CallStatus reason) {
+    bodyRefusal = reason;
+  }
 
-/** Returns the reason why the body was discarded; null if it wasn't. */
-@Nullable CallStatus bodyRefusal() { return bodyRefusal; }
+  /** Returns the reason why the body was discarded; null if it wasn't. */
+  @Nullable CallStatus bodyRefusal() {
+    return bodyRefusal;
+  }
 
   /** Completes on the event loop if the connection or its input closes before the response is complete. */
   public CompletableFuture<Void> clientDisconnected() {

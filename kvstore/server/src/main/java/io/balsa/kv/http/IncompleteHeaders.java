@@ -1,14 +1,14 @@
 package io.balsa.kv.http;
 
-import java.util.Map;
 import io.balsa.kv.call.EncodedRequest;
-import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.LastHttpContent;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.util.Map;
 
 /**
  * Limits the memory for headers that a connection is still receiving. Closes the connection if there is no memory for
@@ -16,47 +16,65 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
  */
 public final class IncompleteHeaders extends ChannelInboundHandlerAdapter {
   /** Fewer bytes reserve no memory over HTTP/2, where a frame of any type can be incomplete. */
-private static final int HTTP2_UNCOUNTED_BYTES = 32 << 10;
+  private static final int HTTP2_UNCOUNTED_BYTES = 32 << 10;
 
-/** What each header counts in addition to its text, for its objects. */
-static final int HEADER_BYTES = 64;
+  /** What each header counts in addition to its text, for its objects. */
+  static final int HEADER_BYTES = 64;
 
   /** The received bytes are in memory twice: as bytes and as text. */
   private static final int COPIES = 2;
 
-  private final MemoryBudget.Reservation memory; private final int uncountedBytes; private final long bytesMax;
+  private final MemoryBudget.Reservation memory;
+  private final int uncountedBytes;
+  private final long bytesMax;
 
   /** The bytes received since the decoder last completed a part of the protocol: a frame or a request's head. */
   private long undecodedBytes;
 
   private long reservedBytes;
 
-/** The size of the largest head so far. */
-private long keptBytes;
+  /** The size of the largest head so far. */
+  private long keptBytes;
 
-private IncompleteHeaders(MemoryBudget headers, int uncountedBytes, long bytesMax) { this.memory = headers.open(); this.uncountedBytes = uncountedBytes; this.bytesMax = bytesMax; }
+  private IncompleteHeaders(MemoryBudget headers, int uncountedBytes, long bytesMax) {
+    this.memory = headers.open();
+    this.uncountedBytes = uncountedBytes;
+    this.bytesMax = bytesMax;
+  }
 
-/** The decoder limits the size, and counts an overhead for each header. */
-public static IncompleteHeaders ofHttp2(MemoryBudget headers) { return new IncompleteHeaders(headers, HTTP2_UNCOUNTED_BYTES, Long.MAX_VALUE); }
+  /** The decoder limits the size, and counts an overhead for each header. */
+  public static IncompleteHeaders ofHttp2(MemoryBudget headers) {
+    return new IncompleteHeaders(headers, HTTP2_UNCOUNTED_BYTES, Long.MAX_VALUE);
+  }
 
-/** The decoder limits the text of the first line and of the headers, but not their number. */
-static IncompleteHeaders ofHttp1(MemoryBudget headers) { return new IncompleteHeaders(headers, EncodedRequest.UNCOUNTED_BYTES, 2L * HttpConnection.HEADER_BYTES_MAX); }
+  /** The decoder limits the text of the first line and of the headers, but not their number. */
+  static IncompleteHeaders ofHttp1(MemoryBudget headers) {
+    return new IncompleteHeaders(
+        headers, EncodedRequest.UNCOUNTED_BYTES, 2L * HttpConnection.HEADER_BYTES_MAX);
+  }
 
-/** Called for each header and trailer of HTTP/1.1. */
-void onHeader() { undecodedBytes += HEADER_BYTES; }
+  /** Called for each header and trailer of HTTP/1.1. */
+  void onHeader() {
+    undecodedBytes += HEADER_BYTES;
+  }
 
-/** Called for each decoded part of HTTP/1.1. A head counts until the connection closes, because the decoder's buffer never shrinks. */
-void onPart(Object part) {
-if (part instanceof HttpRequest head) { keep(head.uri().length() + head.method().name().length(), head.headers()); }
-else if (part instanceof LastHttpContent last) { keep(0, last.trailingHeaders()); }
-onDecoded();
-}
+  /** Called for each decoded part of HTTP/1.1. A head counts until the connection closes, because the decoder's buffer never shrinks. */
+  void onPart(Object part) {
+    if (part instanceof HttpRequest head) {
+      keep(head.uri().length() + head.method().name().length(), head.headers());
+    } else if (part instanceof LastHttpContent last) {
+      keep(0, last.trailingHeaders());
+    }
+    onDecoded();
+  }
 
-private void keep(long lineBytes, HttpHeaders headers) {
-long bytes = lineBytes;
-for (Map.Entry<String, String> header : headers) { bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length(); }
-keptBytes = Math.max(Math.max(keptBytes, reservedBytes), bytes);
-}
+  private void keep(long lineBytes, HttpHeaders headers) {
+    long bytes = lineBytes;
+    for (Map.Entry<String, String> header : headers) {
+      bytes += HEADER_BYTES + header.getKey().length() + header.getValue().length();
+    }
+    keptBytes = Math.max(Math.max(keptBytes, reservedBytes), bytes);
+  }
 
   /** Called when the decoder has completed a part of the protocol. */
   public void onDecoded() {
@@ -70,10 +88,13 @@ keptBytes = Math.max(Math.max(keptBytes, reservedBytes), bytes);
     }
     ctx.fireChannelRead(message);
     long needed = Math.max(undecodedBytes, keptBytes);
-if (needed > uncountedBytes) {
-reservedBytes = needed;
-if (needed > bytesMax || !memory.tryExtend(COPIES * needed)) { var unused = ctx.close(); }
-} else if (reservedBytes > 0) { reservedBytes = 0;
+    if (needed > uncountedBytes) {
+      reservedBytes = needed;
+      if (needed > bytesMax || !memory.tryExtend(COPIES * needed)) {
+        var unused = ctx.close();
+      }
+    } else if (reservedBytes > 0) {
+      reservedBytes = 0;
       memory.set(0);
     }
   }

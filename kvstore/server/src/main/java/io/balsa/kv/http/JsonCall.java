@@ -1,6 +1,5 @@
 package io.balsa.kv.http;
 
-import io.balsa.kv.call.EncodedRequest;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -8,6 +7,7 @@ import io.balsa.kv.api.ApiServices;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.call.Connection;
+import io.balsa.kv.call.EncodedRequest;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.http.json.JsonBody;
 import io.balsa.kv.http.json.JsonResponses;
@@ -42,7 +42,8 @@ abstract class JsonCall implements CallTransport {
   final ByteBufAllocator alloc;
   private final JsonGateway gateway;
   private final ApiServices.Prototypes prototypes;
-  private final Connection connection; private final ClientSession session;
+  private final Connection connection;
+  private final ClientSession session;
   private final Map<String, String> headers;
   private final Executor tasks;
   private final AtomicInteger unsentResponses = new AtomicInteger();
@@ -66,7 +67,8 @@ abstract class JsonCall implements CallTransport {
     this.alloc = exchange.alloc();
     // A certificate identifies no user here, because browsers present it for every page.
     this.connection = new Connection(exchange.client(), null, null, null, RESPONSE_COPIES);
-    this.headers = headers; this.session = exchange.session();
+    this.headers = headers;
+    this.session = exchange.session();
     this.tasks = MoreExecutors.newSequentialExecutor(gateway.threads());
   }
 
@@ -117,7 +119,11 @@ abstract class JsonCall implements CallTransport {
   /** Accepts a sequence of JSON objects. A call with a single request ignores further ones. */
   final void receive(byte[] json) {
     if (!isHalfClosed && !isClosed) {
-      input.add(new JsonBody(json, prototypes.request(), count -> gateway.dispatcher().elements().check(rpc, count)));
+      input.add(
+          new JsonBody(
+              json,
+              prototypes.request(),
+              count -> gateway.dispatcher().elements().check(rpc, count)));
     }
     deliver();
   }
@@ -265,9 +271,18 @@ abstract class JsonCall implements CallTransport {
   }
 
   /** The HTTP connection has already reserved their memory. */
-@Override public final long headerBytes() { return 0; }
+  @Override
+  public final long headerBytes() {
+    return 0;
+  }
 
-@Override public final boolean isAnonymous() { return session.isAnonymous(); }
+  @Override
+  public final boolean isAnonymous() {
+    return session.isAnonymous();
+  }
 
-@Override public final void onUser() { session.onUser(); }
+  @Override
+  public final void onUser() {
+    session.onUser();
+  }
 }

@@ -47,10 +47,13 @@ public record JsonGateway(Dispatcher dispatcher, Executor threads, int messageBy
 
   @Override
   public void handle(HttpExchange exchange) {
-    Route route = ROUTES.get(currentPath(exchange.path())); CallStatus refusal = exchange.bodyRefusal();
+    Route route = ROUTES.get(currentPath(exchange.path()));
+    CallStatus refusal = exchange.bodyRefusal();
     if (route == null) {
       reject(exchange, new CallStatus(Code.NOT_FOUND, "Not Found"));
-    } else if (refusal != null) { reject(exchange, refusal); } else if (exchange.isWebSocketRequest()) {
+    } else if (refusal != null) {
+      reject(exchange, refusal);
+    } else if (exchange.isWebSocketRequest()) {
       WebSocketCall.open(this, route, exchange);
     } else if (HttpMethod.POST.equals(exchange.method())) {
       post(route, exchange);

@@ -1,7 +1,6 @@
 package io.balsa.kv.http;
 
 import io.balsa.kv.api.KvError;
-import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.kv.call.EncodedRequest;
 import io.balsa.kv.http.json.JsonResponses;
 import io.balsa.kv.rpc.CallStatus;
@@ -21,6 +20,7 @@ import io.netty.handler.timeout.IdleStateEvent;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,19 +35,21 @@ final class WebSocketCall extends JsonCall {
   private final AtomicInteger queuedMessages = new AtomicInteger();
 
   /** What each message counts in addition to its text, for its objects. */
-private static final int MESSAGE_OVERHEAD_BYTES = 64;
+  private static final int MESSAGE_OVERHEAD_BYTES = 64;
 
-/** The size of the messages since the handler last had received all of them. */
-private final AtomicLong unconsumedBytes = new AtomicLong();
+  /** The size of the messages since the handler last had received all of them. */
+  private final AtomicLong unconsumedBytes = new AtomicLong();
 
-private final MemoryBudget.Reservation userMemory;
-private final MemoryBudget.Reservation anonymousMemory;
+  private final MemoryBudget.Reservation userMemory;
+  private final MemoryBudget.Reservation anonymousMemory;
 
-/** Set before the first task is submitted. */
+  /** Set before the first task is submitted. */
   private @Nullable ChannelHandlerContext context;
 
   private WebSocketCall(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {
-    super(gateway, route, exchange, GatewayMetadata.ofWebSocket(exchange.headers())); this.userMemory = gateway.dispatcher().memory().requests().open(); this.anonymousMemory = exchange.session().headers().open();
+    super(gateway, route, exchange, GatewayMetadata.ofWebSocket(exchange.headers()));
+    this.userMemory = gateway.dispatcher().memory().requests().open();
+    this.anonymousMemory = exchange.session().headers().open();
   }
 
   static void open(JsonGateway gateway, JsonGateway.Route route, HttpExchange exchange) {
@@ -61,7 +63,11 @@ private final MemoryBudget.Reservation anonymousMemory;
 
   @Override
   void onInputConsumed() {
-    if (queuedMessages.get() == 0) { if (unconsumedBytes.getAndSet(0) > EncodedRequest.UNCOUNTED_BYTES) { userMemory.set(0); anonymousMemory.set(0); }
+    if (queuedMessages.get() == 0) {
+      if (unconsumedBytes.getAndSet(0) > EncodedRequest.UNCOUNTED_BYTES) {
+        userMemory.set(0);
+        anonymousMemory.set(0);
+      }
       socket().channel().config().setAutoRead(true);
     }
   }
@@ -95,20 +101,26 @@ private final MemoryBudget.Reservation anonymousMemory;
         .addListener(ChannelFutureListener.CLOSE);
   }
 
-  @Override void end() { super.end(); userMemory.close(); anonymousMemory.close(); }
+  @Override
+  void end() {
+    super.end();
+    userMemory.close();
+    anonymousMemory.close();
+  }
 
-private boolean tryReserve(int messageBytes) {
-long bytes = unconsumedBytes.addAndGet((long) MESSAGE_OVERHEAD_BYTES + messageBytes);
-return bytes <= EncodedRequest.UNCOUNTED_BYTES || (isAnonymous() ? anonymousMemory : userMemory).tryExtend(bytes);
-}
+  private boolean tryReserve(int messageBytes) {
+    long bytes = unconsumedBytes.addAndGet((long) MESSAGE_OVERHEAD_BYTES + messageBytes);
+    return bytes <= EncodedRequest.UNCOUNTED_BYTES
+        || (isAnonymous() ? anonymousMemory : userMemory).tryExtend(bytes);
+  }
 
-private static ByteBuf withoutLineBreak(ByteBuf line) {
+  private static ByteBuf withoutLineBreak(ByteBuf line) {
     return line.writerIndex(line.writerIndex() - 1);
   }
 
   /** Passes the connection's events from its event loop to the call's tasks. */
-  private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> { private boolean isRefused;
-
+  private final class Frames extends SimpleChannelInboundHandler<WebSocketFrame> {
+    private boolean isRefused;
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
@@ -128,9 +140,14 @@ private static ByteBuf withoutLineBreak(ByteBuf line) {
 
     @Override
     protected void channelRead0(ChannelHandlerContext ctx, WebSocketFrame message) {
-      if (!isRefused && !tryReserve(message.content().readableBytes())) { isRefused = true; close(CallStatus.of(KvError.TOO_MANY_REQUESTS)); }
-if (isRefused) { return; }
-byte[] json = ByteBufUtil.getBytes(message.content());
+      if (!isRefused && !tryReserve(message.content().readableBytes())) {
+        isRefused = true;
+        close(CallStatus.of(KvError.TOO_MANY_REQUESTS));
+      }
+      if (isRefused) {
+        return;
+      }
+      byte[] json = ByteBufUtil.getBytes(message.content());
       queuedMessages.incrementAndGet();
       ctx.channel().config().setAutoRead(false);
       run(

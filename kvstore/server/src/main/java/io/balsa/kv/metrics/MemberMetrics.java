@@ -262,10 +262,18 @@ public final class MemberMetrics {
   private void addClientLimits(ClientMemory memory) {
     Map<String, MemoryBudget> budgets =
         Map.of(
-            "responses", memory.responses(),
-            "requests", memory.requests(),
-            "watches", memory.watches(),
-            "decoded_requests", memory.decodedRequests(), "headers", memory.headers(), "leases", memory.leases());
+            "responses",
+            memory.responses(),
+            "requests",
+            memory.requests(),
+            "watches",
+            memory.watches(),
+            "decoded_requests",
+            memory.decodedRequests(),
+            "headers",
+            memory.headers(),
+            "leases",
+            memory.leases());
     ofBudgets(
         "balsa_client_memory_bytes", "Memory in use for clients.", budgets, MemoryBudget::used);
     ofBudgets(

@@ -178,7 +178,8 @@ final class TcpFrontend implements Frontend {
         ClientLimits.of(
             config.memory(),
             config.descriptors().clientConnections(),
-            context.memory(), dispatcher.auth(),
+            context.memory(),
+            dispatcher.auth(),
             context.scheduler(),
             config.clientPort().messageBytesMax());
     log.info(

@@ -81,7 +81,8 @@ class LeaseServiceTest {
   private final Lane lane = runtime.lane("lessor");
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
-  private final LeaseLimit limit = new LeaseLimit(state.leases(), leaseMemory, () -> Long.MAX_VALUE);
+  private final LeaseLimit limit =
+      new LeaseLimit(state.leases(), leaseMemory, () -> Long.MAX_VALUE);
   private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
       new ConcurrentHashMap<>();
   private final Member leader = new Member("leader", LEADER_ID);
@@ -365,7 +366,7 @@ class LeaseServiceTest {
     while (leader.replica.heldBarriers() == 0 && !renewal.isDone()) {
       LockSupport.parkNanos(1_000_000);
     }
-    AuthCommandBuilders.rootAndEnable().forEach(change -> log.append(CommandCodec.encode(change)));
+    AuthCommandBuilders.rootAndEnable().forEach(change -> { var unused = log.append(CommandCodec.encode(change)); });
     leader.replica.holdBarriers(false);
     assertThatThrownBy(renewal::get).hasMessageContaining("user name is empty");
   }

@@ -1,159 +1,217 @@
 package io.balsa.kv.server;
 
-import java.util.ArrayList;
-import io.balsa.kv.model.ResourceStack;
-import io.balsa.kv.proto.Permission;
-import io.balsa.kv.proto.AlarmType;
-import io.balsa.kv.proto.AuthRoleDeleteRequest;
-import java.util.stream.IntStream;
-import io.balsa.kv.proto.AuthUserAddRequest;
-import io.balsa.kv.proto.WatchGrpc;
-import io.balsa.kv.proto.RequestOp;
-import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
-import java.io.IOException;
-import io.balsa.kv.proto.AuthenticateRequest;
-import io.balsa.kv.proto.AlarmRequest;
-import io.balsa.kv.proto.TxnRequest;
-import io.balsa.kv.api.KvError;
-import io.balsa.kv.proto.AuthRoleGetRequest;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Collections;
-import org.junit.jupiter.api.AfterEach;
-import java.util.function.IntConsumer;
-import io.balsa.kv.proto.PutRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.balsa.kv.testkit.cluster.Cluster;
-import java.nio.file.Path;
-import java.net.Socket;
-import java.time.Duration;
-import java.util.List;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import io.grpc.Metadata;
-import io.grpc.ClientCall;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ResourceStack;
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.AlarmType;
+import io.balsa.kv.proto.AuthRoleDeleteRequest;
+import io.balsa.kv.proto.AuthRoleGetRequest;
+import io.balsa.kv.proto.AuthRoleGrantPermissionRequest;
+import io.balsa.kv.proto.AuthUserAddRequest;
+import io.balsa.kv.proto.AuthenticateRequest;
+import io.balsa.kv.proto.Permission;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RequestOp;
+import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.grpc.CallOptions;
-import org.junit.jupiter.api.Timeout;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What clients can make a member with the smallest plan keep in memory. */
 @Timeout(120)
 final class ClientMemoryTest {
-private static final String SMALLEST = "--balsa-memory=30MiB";
-private static final ByteString KEY = ByteString.copyFromUtf8("k");
-private static final PutRequest LARGE_PUT = PutRequest.newBuilder().setKey(KEY).setValue(ByteString.copyFrom(new byte[1 << 20])).build();
+  private static final String SMALLEST = "--balsa-memory=30MiB";
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+  private static final PutRequest LARGE_PUT =
+      PutRequest.newBuilder().setKey(KEY).setValue(ByteString.copyFrom(new byte[1 << 20])).build();
 
-@TempDir private Path dir;
-private final ResourceStack resources = new ResourceStack();
-private final List<Socket> sockets = new ArrayList<>(); private Cluster cluster;
+  @TempDir private Path dir;
+  private final ResourceStack resources = new ResourceStack();
+  private final List<Socket> sockets = new ArrayList<>();
+  
+@SuppressWarnings("NullAway.Init") // Each test starts it with its own flags.
+private Cluster cluster;
 
-private AuthClient start(int members, String... flags) throws Exception {
-cluster = TestClusters.start(dir, members, flags);
-resources.add("the cluster", cluster::close);
-return connect();
-}
+  private AuthClient start(int members, String... flags) throws Exception {
+    cluster = TestClusters.start(dir, members, flags);
+    resources.add("the cluster", cluster::close);
+    return connect();
+  }
 
-private AuthClient connect() {
-MemberClient client = new MemberClient(cluster, 0);
-resources.add("a client", client::close);
-return new AuthClient(client.channel());
-}
+  private AuthClient connect() {
+    MemberClient client = new MemberClient(cluster, 0);
+    resources.add("a client", client::close);
+    return new AuthClient(client.channel());
+  }
 
-@AfterEach void close() throws IOException { for (Socket socket : sockets) { socket.close(); } resources.close(); }
+  @AfterEach
+  void close() throws IOException {
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+    resources.close();
+  }
 
-private static void assertFails(KvError error, ThrowingCallable call) { assertThatThrownBy(call).hasMessageEndingWith(error.text()); }
+  private static void assertFails(KvError error, ThrowingCallable call) {
+    assertThatThrownBy(call).hasMessageEndingWith(error.text());
+  }
 
-private static void assertFailsWithin(int calls, KvError error, IntConsumer call) { assertFails(error, () -> IntStream.rangeClosed(1, calls).forEach(call)); }
+  private static void assertFailsWithin(int calls, KvError error, IntConsumer call) {
+    assertFails(error, () -> IntStream.rangeClosed(1, calls).forEach(call));
+  }
 
-/** Returns the response to a JSON request on a new connection. */
-private String post(String path, String headers, String body) throws IOException {
-try (Socket socket = new Socket("127.0.0.1", cluster.member(0).clientPort())) {
-String head = "POST /v3/%s HTTP/1.0\r\n%sContent-Length: %d\r\n\r\n".formatted(path, headers, body.length());
-socket.getOutputStream().write((head + body).getBytes(StandardCharsets.UTF_8));
-return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-}}
+  /** Returns the response to a JSON request on a new connection. */
+  private String post(String path, String headers, String body) throws IOException {
+    try (Socket socket = new Socket("127.0.0.1", cluster.member(0).clientPort())) {
+      String head =
+          "POST /v3/%s HTTP/1.0\r\n%sContent-Length: %d\r\n\r\n"
+              .formatted(path, headers, body.length());
+      socket.getOutputStream().write((head + body).getBytes(StandardCharsets.UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
 
-private static TxnRequest nested(int width, int depth) {
-RequestOp.Builder op = RequestOp.newBuilder();
-if (depth == 1) { op.getRequestRangeBuilder().setKey(KEY); } else { op.setRequestTxn(nested(width, depth - 1)); }
-return TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(width, op.build())).build();
-}
+  private static TxnRequest nested(int width, int depth) {
+    RequestOp.Builder op = RequestOp.newBuilder();
+    if (depth == 1) {
+      op.getRequestRangeBuilder().setKey(KEY);
+    } else {
+      op.setRequestTxn(nested(width, depth - 1));
+    }
+    return TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(width, op.build())).build();
+  }
 
-@Test void nestingDoesNotMultiplyOperationsBeyondTheLimit() throws Exception {
-AuthClient client = start(1, SMALLEST);
+  @Test
+  void nestingDoesNotMultiplyOperationsBeyondTheLimit() throws Exception {
+    AuthClient client = start(1, SMALLEST);
 
-assertThat(client.kv().txn(nested(21, 3)).getResponsesCount()).isEqualTo(21);
-assertFails(KvError.TOO_MANY_OPS, () -> client.kv().txn(nested(22, 3)));
-// The parser stops before it reaches the invalid end.
-assertThat(post("kv/txn", "", "{\"compare\":[" + "{},".repeat(10_001) + "?")).contains(KvError.TOO_MANY_OPS.text());
-}
+    assertThat(client.kv().txn(nested(21, 3)).getResponsesCount()).isEqualTo(21);
+    assertFails(KvError.TOO_MANY_OPS, () -> client.kv().txn(nested(22, 3)));
+    // The parser stops before it reaches the invalid end.
+    assertThat(post("kv/txn", "", "{\"compare\":[" + "{},".repeat(10_001) + "?"))
+        .contains(KvError.TOO_MANY_OPS.text());
+  }
 
-@Test void unknownFieldsAreNotStored() throws Exception {
-AuthClient client = start(1, SMALLEST);
-Permission known = Permission.newBuilder().setKey(KEY).build();
-UnknownFieldSet unknown = UnknownFieldSet.newBuilder().mergeVarintField(99, 1).build();
-client.addRole("r");
+  @Test
+  void unknownFieldsAreNotStored() throws Exception {
+    AuthClient client = start(1, SMALLEST);
+    Permission known = Permission.newBuilder().setKey(KEY).build();
+    UnknownFieldSet unknown = UnknownFieldSet.newBuilder().mergeVarintField(99, 1).build();
+    client.addRole("r");
 
-client.auth().roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder().setName("r").setPerm(known.toBuilder().setUnknownFields(unknown)).build());
+    client
+        .auth()
+        .roleGrantPermission(
+            AuthRoleGrantPermissionRequest.newBuilder()
+                .setName("r")
+                .setPerm(known.toBuilder().setUnknownFields(unknown))
+                .build());
 
-assertThat(client.auth().roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build()).getPermList()).containsExactly(known);
-}
+    assertThat(
+            client
+                .auth()
+                .roleGet(AuthRoleGetRequest.newBuilder().setRole("r").build())
+                .getPermList())
+        .containsExactly(known);
+  }
 
-@Test void onlyUsersMaySendLargeRequests() throws Exception {
-String token = logIn(start(1, SMALLEST));
-AuthClient stranger = connect();
-AuthenticateRequest login = AuthenticateRequest.newBuilder().setPassword("a".repeat(5000)).build();
-String json = "{\"key\":\"" + "a".repeat(100_000) + "\"}";
+  @Test
+  void onlyUsersMaySendLargeRequests() throws Exception {
+    String token = logIn(start(1, SMALLEST));
+    AuthClient stranger = connect();
+    AuthenticateRequest login =
+        AuthenticateRequest.newBuilder().setPassword("a".repeat(5000)).build();
+    String json = "{\"key\":\"" + "a".repeat(100_000) + "\"}";
 
-assertFails(KvError.REQUEST_TOO_LARGE, () -> stranger.auth().authenticate(login));
-assertFails(KvError.REQUEST_TOO_LARGE, () -> stranger.auth().withCompression("gzip").authenticate(login));
-assertFails(KvError.USER_EMPTY, () -> stranger.kv().put(LARGE_PUT));
-assertFails(KvError.INVALID_AUTH_TOKEN, () -> stranger.withToken("expired.999").kv().put(LARGE_PUT));
-assertThat(post("auth/authenticate", "", json)).contains(KvError.USER_EMPTY.text());
+    assertFails(KvError.REQUEST_TOO_LARGE, () -> stranger.auth().authenticate(login));
+    assertFails(
+        KvError.REQUEST_TOO_LARGE,
+        () -> stranger.auth().withCompression("gzip").authenticate(login));
+    assertFails(KvError.USER_EMPTY, () -> stranger.kv().put(LARGE_PUT));
+    assertFails(
+        KvError.INVALID_AUTH_TOKEN, () -> stranger.withToken("expired.999").kv().put(LARGE_PUT));
+    assertThat(post("auth/authenticate", "", json)).contains(KvError.USER_EMPTY.text());
 
-assertThat(connect().withToken(token).kv().put(LARGE_PUT).hasHeader()).isTrue();
-assertThat(connect().withToken(token).kv().withCompression("gzip").put(LARGE_PUT).hasHeader()).isTrue();
-assertThat(post("kv/put", "Authorization: " + token + "\r\n", json)).contains("200 OK");
-}
+    assertThat(connect().withToken(token).kv().put(LARGE_PUT).hasHeader()).isTrue();
+    assertThat(connect().withToken(token).kv().withCompression("gzip").put(LARGE_PUT).hasHeader())
+        .isTrue();
+    assertThat(post("kv/put", "Authorization: " + token + "\r\n", json)).contains("200 OK");
+  }
 
-/** Enables authentication, and returns a token with all permissions. */
-private static String logIn(AuthClient client) {
-client.auth().userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build());
-client.grantRole("u", "root");
-var unused = client.enableAuth();
-return client.logIn("u", "p");
-}
+  /** Enables authentication, and returns a token with all permissions. */
+  private static String logIn(AuthClient client) {
+    client.auth().userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("p").build());
+    client.grantRole("u", "root");
+    var unused = client.enableAuth();
+    return client.logIn("u", "p");
+  }
 
-@Test void callsAndConnectionsWithoutUserGiveWayToUsers() throws Exception {
-String token = logIn(start(1, SMALLEST));
-for (int i = 0; i < 150; i++) { sockets.add(new Socket("127.0.0.1", cluster.member(0).clientPort())); }
-AuthClient stranger = connect();
-assertThat(stranger.logIn("u", "p")).isNotEmpty(); for (int i = 0; i < 300; i++) { stranger.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT).start(new ClientCall.Listener<>() {}, new Metadata()); }
-assertThatThrownBy(() -> stranger.logIn("u", "p")).hasMessageContaining("UNAVAILABLE");
+  @Test
+  void callsAndConnectionsWithoutUserGiveWayToUsers() throws Exception {
+    String token = logIn(start(1, SMALLEST));
+    for (int i = 0; i < 150; i++) {
+      sockets.add(new Socket("127.0.0.1", cluster.member(0).clientPort()));
+    }
+    AuthClient stranger = connect();
+    assertThat(stranger.logIn("u", "p")).isNotEmpty();
+    for (int i = 0; i < 300; i++) {
+      stranger
+          .channel()
+          .newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT)
+          .start(new ClientCall.Listener<>() {}, new Metadata());
+    }
+    assertThatThrownBy(() -> stranger.logIn("u", "p")).hasMessageContaining("UNAVAILABLE");
 
-assertThat(connect().withToken(token).kv().put(LARGE_PUT).hasHeader()).isTrue();
-}
+    assertThat(connect().withToken(token).kv().put(LARGE_PUT).hasHeader()).isTrue();
+  }
 
-@Test void alarmsAreLimited() throws Exception {
-AuthClient client = start(1, SMALLEST);
-AlarmRequest.Builder alarm = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE).setAlarm(AlarmType.NOSPACE);
+  @Test
+  void alarmsAreLimited() throws Exception {
+    AuthClient client = start(1, SMALLEST);
+    AlarmRequest.Builder alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.NOSPACE);
 
-assertFailsWithin(129, KvError.TOO_MANY_ALARMS, id -> client.maintenance().alarm(alarm.setMemberID(id).build()));
-}
+    assertFailsWithin(
+        129,
+        KvError.TOO_MANY_ALARMS,
+        id -> client.maintenance().alarm(alarm.setMemberID(id).build()));
+  }
 
-@Test void rolesAreLimitedByTheSmallestMember() throws Exception {
-AuthClient client = start(2, "--balsa-memory=128MiB");
-cluster.member(1).stop();
-cluster.member(1).start(SMALLEST);
-cluster.member(1).awaitReady();
-String name = "r".repeat(10_000);
+  @Test
+  void rolesAreLimitedByTheSmallestMember() throws Exception {
+    AuthClient client = start(2, "--balsa-memory=128MiB");
+    cluster.member(1).stop();
+    cluster.member(1).start(SMALLEST);
+    cluster.member(1).awaitReady();
+    String name = "r".repeat(10_000);
 
-assertFailsWithin(20, KvError.TOO_MANY_USERS, number -> client.addRole(name + number));
+    assertFailsWithin(20, KvError.TOO_MANY_USERS, number -> client.addRole(name + number));
 
-AuthClient root = client.enableAuth();
-root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name + 1).build());
-root.addRole("short");
-}
+    AuthClient root = client.enableAuth();
+    root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name + 1).build());
+    root.addRole("short");
+  }
 }

@@ -1,6 +1,5 @@
 package io.balsa.kv.server;
 
-import org.junit.jupiter.api.io.TempDir;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The settings of the JVM that {@code bin/balsa} chooses for the limits of a container. */
 final class LauncherLimitsTest {
@@ -21,7 +21,9 @@ final class LauncherLimitsTest {
   private static final long JVM_BYTES = 64 << 20;
 
   private static final Pattern FUNCTIONS =
-      Pattern.compile("^(fail|memory_limit|heap_within)\\(\\) \\{\n.*?^}\n", Pattern.MULTILINE | Pattern.DOTALL);
+      Pattern.compile(
+          "^(fail|memory_limit|heap_within)\\(\\) \\{\n.*?^}\n",
+          Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void heapLeavesMemoryForTheRestOfTheProcess() throws IOException {
@@ -45,33 +47,36 @@ final class LauncherLimitsTest {
   void memoryPlanFitsIntoTheContainer() throws IOException {
     for (long limit : new long[] {128, 192, 256, 512, 1024, 1408, 2048, 24_576}) {
       long heap = Long.parseLong(outputs("heap_within " + mib(limit))[0].replace("m", "")) << 20;
-      MemoryPlan plan = new MemoryPlan(heap, Math.min(heap, 512 << 20), MemoryPlan.DEFAULT.commandBytes(), false);
+      MemoryPlan plan =
+          new MemoryPlan(heap, Math.min(heap, 512 << 20), MemoryPlan.DEFAULT.commandBytes(), false);
       assertThat(heap + plan.offHeapBytes() + JVM_BYTES).isLessThanOrEqualTo(limit << 20);
     }
   }
 
-  @Test void limitIsTheLowestOfTheMachineAndAllEnclosingControlGroups(@TempDir Path dir) throws IOException {
-String call = "memory_limit '%s/proc' '%s/groups'".formatted(dir, dir);
-assertThat(outputs(call)).isEmpty();
+  @Test
+  void limitIsTheLowestOfTheMachineAndAllEnclosingControlGroups(@TempDir Path dir)
+      throws IOException {
+    String call = "memory_limit '%s/proc' '%s/groups'".formatted(dir, dir);
+    assertThat(outputs(call)).isEmpty();
 
-write(dir.resolve("proc/meminfo"), "MemTotal:    1000 kB");
-write(dir.resolve("proc/self/cgroup"), "4:memory:/not/mounted\n0::/slice/unit");
-write(dir.resolve("groups/slice/unit/memory.max"), "max");
-assertThat(outputs(call)).containsExactly("1024000");
+    write(dir.resolve("proc/meminfo"), "MemTotal:    1000 kB");
+    write(dir.resolve("proc/self/cgroup"), "4:memory:/not/mounted\n0::/slice/unit");
+    write(dir.resolve("groups/slice/unit/memory.max"), "max");
+    assertThat(outputs(call)).containsExactly("1024000");
 
-write(dir.resolve("groups/slice/memory.max"), "9000");
-assertThat(outputs(call)).containsExactly("9000");
+    write(dir.resolve("groups/slice/memory.max"), "9000");
+    assertThat(outputs(call)).containsExactly("9000");
 
-write(dir.resolve("groups/memory/memory.limit_in_bytes"), "8000");
-assertThat(outputs(call)).containsExactly("8000");
-}
+    write(dir.resolve("groups/memory/memory.limit_in_bytes"), "8000");
+    assertThat(outputs(call)).containsExactly("8000");
+  }
 
-private static void write(Path file, String lines) throws IOException {
-Files.createDirectories(file.getParent());
-Files.writeString(file, lines + "\n");
-}
+  private static void write(Path file, String lines) throws IOException {
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, lines + "\n");
+  }
 
-private static String mib(long size) {
+  private static String mib(long size) {
     return String.valueOf(size << 20);
   }
 

@@ -90,7 +90,8 @@ final class WatchFanOutTest {
             ClientLimits.of(
                 MemoryPlan.DEFAULT,
                 1000,
-                ClientMemory.UNLIMITED, new TestMember(),
+                ClientMemory.UNLIMITED,
+                new TestMember(),
                 Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
                 SETTINGS.messageBytesMax()));
     channel = NettyChannelBuilder.forAddress(socket.address()).usePlaintext().build();

@@ -1,8 +1,7 @@
 package io.balsa.kv.state.auth;
 
-import java.util.concurrent.atomic.AtomicLong;
-import com.google.protobuf.Message;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.Role;
 import io.balsa.kv.proto.User;
@@ -17,6 +16,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
@@ -42,13 +42,13 @@ public final class AuthState {
           AuthSettings.newBuilder().setRevision(1).build(), new TreeMap<>(), new TreeMap<>());
 
   // The objects of a user or role, and of each of its roles or permissions.
-private static final int ROW_BYTES = 256;
-private static final int ELEMENT_BYTES = 128;
+  private static final int ROW_BYTES = 256;
+  private static final int ELEMENT_BYTES = 128;
 
-/** Users can share large roles, so the cache is limited to this size plus that of the state. */
-private static final int CACHE_BYTES_MIN = 256 << 10;
+  /** Users can share large roles, so the cache is limited to this size plus that of the state. */
+  private static final int CACHE_BYTES_MIN = 256 << 10;
 
-private final AuthSettings settings;
+  private final AuthSettings settings;
   private final NavigableMap<String, UserRow> users;
   private final NavigableMap<String, Role> roles;
 
@@ -57,10 +57,10 @@ private final AuthSettings settings;
 
   private final AtomicLong cachedBytes = new AtomicLong();
 
-/** Computed on demand; negative before. */
-private volatile long heapBytes = -1;
+  /** Computed on demand; negative before. */
+  private volatile long heapBytes = -1;
 
-private AuthState(
+  private AuthState(
       AuthSettings settings,
       NavigableMap<String, UserRow> users,
       NavigableMap<String, Role> roles) {
@@ -132,26 +132,39 @@ private AuthState(
   }
 
   /** Returns the estimated heap size of the users and roles. */
-public long heapBytes() {
-if (heapBytes < 0) {
-heapBytes = users.values().stream().mapToLong(row -> heapBytes(row, row.getUser().getRolesCount())).sum()
- + roles.values().stream().mapToLong(role -> heapBytes(role, role.getKeyPermissionCount())).sum();
-}
-return heapBytes;
-}
+  public long heapBytes() {
+    if (heapBytes < 0) {
+      heapBytes =
+          users.values().stream()
+                  .mapToLong(row -> heapBytes(row, row.getUser().getRolesCount()))
+                  .sum()
+              + roles.values().stream()
+                  .mapToLong(role -> heapBytes(role, role.getKeyPermissionCount()))
+                  .sum();
+    }
+    return heapBytes;
+  }
 
-/** Returns the estimated heap size of one row. Names are in memory as bytes and as text. */
-public static long heapBytes(Message row, int elements) { return ROW_BYTES + 2L * row.getSerializedSize() + (long) ELEMENT_BYTES * elements; }
+  /** Returns the estimated heap size of one row. Names are in memory as bytes and as text. */
+  public static long heapBytes(Message row, int elements) {
+    return ROW_BYTES + 2L * row.getSerializedSize() + (long) ELEMENT_BYTES * elements;
+  }
 
-Permissions permissionsOf(String user) {
-Permissions cached = permissionsByUser.get(user);
-if (cached != null) { return cached; }
-Permissions computed = Permissions.of(users.getOrDefault(user, UserRow.getDefaultInstance()), this);
-long bytes = ROW_BYTES + (long) ELEMENT_BYTES * computed.ranges();
-if (cachedBytes.addAndGet(bytes) > CACHE_BYTES_MIN + heapBytes()) { permissionsByUser.clear(); cachedBytes.set(bytes); }
-permissionsByUser.put(user, computed);
-return computed;
-}
+  Permissions permissionsOf(String user) {
+    Permissions cached = permissionsByUser.get(user);
+    if (cached != null) {
+      return cached;
+    }
+    Permissions computed =
+        Permissions.of(users.getOrDefault(user, UserRow.getDefaultInstance()), this);
+    long bytes = ROW_BYTES + (long) ELEMENT_BYTES * computed.ranges();
+    if (cachedBytes.addAndGet(bytes) > CACHE_BYTES_MIN + heapBytes()) {
+      permissionsByUser.clear();
+      cachedBytes.set(bytes);
+    }
+    permissionsByUser.put(user, computed);
+    return computed;
+  }
 
   /** Trusts only callers of the current revision, because etcd doesn't record when a password has changed. */
   public AuthState asImported() {

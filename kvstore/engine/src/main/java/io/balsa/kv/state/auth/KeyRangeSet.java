@@ -85,5 +85,7 @@ final class KeyRangeSet {
     return !requested.isEmpty() && entry != null && entry.getValue().endsNoEarlierThan(requested);
   }
 
-int size() { return intervals.size(); }
+  int size() {
+    return intervals.size();
+  }
 }

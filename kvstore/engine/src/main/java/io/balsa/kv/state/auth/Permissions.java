@@ -92,9 +92,11 @@ public final class Permissions {
   }
 
   /** The number of disjoint ranges for reading, plus those for writing. */
-int ranges() { return readableKeys.size() + writableKeys.size(); }
+  int ranges() {
+    return readableKeys.size() + writableKeys.size();
+  }
 
-public boolean isRoot() {
+  public boolean isRoot() {
     return isRoot;
   }
 

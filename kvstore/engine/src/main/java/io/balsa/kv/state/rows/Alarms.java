@@ -1,8 +1,8 @@
 package io.balsa.kv.state.rows;
 
-import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.model.SpaceCost;
+import io.balsa.kv.proto.AlarmRequest;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import java.util.ArrayList;
@@ -16,9 +16,9 @@ import java.util.Optional;
  */
 public final class Alarms {
   /** Decides the result of a command, so it must be equal on all members. */
-private static final int ALARMS_MAX = 128;
+  private static final int ALARMS_MAX = 128;
 
-public static final Alarms NONE = new Alarms(List.of(), false);
+  public static final Alarms NONE = new Alarms(List.of(), false);
 
   private static final Comparator<Alarm> ORDER =
       Comparator.comparing(Alarm::memberId, Long::compareUnsigned).thenComparing(Alarm::type);
@@ -128,9 +128,13 @@ public static final Alarms NONE = new Alarms(List.of(), false);
     };
   }
 
-/** Returns a client's request, unless it would add an alarm beyond the limit. Clients may name any member id. */
-public AlarmRequest requireRoomFor(AlarmRequest request) {
-if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE && active().size() >= ALARMS_MAX && find(request.getMemberID(), request.getAlarm()).isEmpty()) { throw KvError.TOO_MANY_ALARMS.exception(); }
-return request;
-}
+  /** Returns a client's request, unless it would add an alarm beyond the limit. Clients may name any member id. */
+  public AlarmRequest requireRoomFor(AlarmRequest request) {
+    if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE
+        && active().size() >= ALARMS_MAX
+        && find(request.getMemberID(), request.getAlarm()).isEmpty()) {
+      throw KvError.TOO_MANY_ALARMS.exception();
+    }
+    return request;
+  }
 }

@@ -1,6 +1,5 @@
 package io.balsa.kv.maintenance.etcd;
 
-import io.balsa.kv.rpc.ClientId;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +13,7 @@ import io.balsa.kv.maintenance.snapshot.SnapshotException;
 import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.Caller;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
@@ -136,7 +136,8 @@ final class EtcdSnapshotTest {
     try (ThreadRuntime runtime = new ThreadRuntime()) {
       Passwords passwords = new Passwords(runtime, 2, 4);
       ByteString hash = state.auth().user("ada").orElseThrow().getPassword();
-      assertThat(passwords.matches(new ClientId("", ""), "pw-ada", hash, () -> false).join()).isTrue();
+      assertThat(passwords.matches(new ClientId("", ""), "pw-ada", hash, () -> false).join())
+          .isTrue();
     }
   }
 

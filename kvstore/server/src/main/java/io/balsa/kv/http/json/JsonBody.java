@@ -1,6 +1,5 @@
 package io.balsa.kv.http.json;
 
-import java.util.function.IntConsumer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import java.io.ByteArrayInputStream;
@@ -10,6 +9,7 @@ import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 
 /**
  * Parses a sequence of JSON objects. Each object is one gRPC request and is parsed only when it is needed, to limit
@@ -18,12 +18,17 @@ import java.util.Optional;
 public final class JsonBody {
   private static final String WHITESPACE = " \t\r\n";
 
+  /** The limit for strings that aren't ASCII, because one wide character doubles the memory of the whole string. */
+  private static final int TEXT_BYTES_MAX = 64 << 10;
+
   private final byte[] body;
-  private final Message prototype; private final IntConsumer elementLimit;
+  private final Message prototype;
+  private final IntConsumer elementLimit;
   private int position;
 
   /** @param elementLimit receives the number of a request's array elements so far, and throws if they are too many */
-public JsonBody(byte[] body, Message prototype, IntConsumer elementLimit) { this.elementLimit = elementLimit;
+  public JsonBody(byte[] body, Message prototype, IntConsumer elementLimit) {
+    this.elementLimit = elementLimit;
     this.body = body;
     this.prototype = prototype;
   }
@@ -53,16 +58,36 @@ public JsonBody(byte[] body, Message prototype, IntConsumer elementLimit) { this
   }
 
   /** Returns the next object, or the rest of the body if the object is incomplete. */
-  private Reader nextObject() {
+  private Reader nextObject() throws IOException {
     int start = position;
     JsonFramer framer = new JsonFramer();
     boolean isComplete = false;
+    int stringStart = start;
+    int stringBytes = 0;
     while (position < body.length && !isComplete) {
+      boolean wasInString = framer.isInString();
       isComplete = framer.advance(body[position++]);
+      if (wasInString) {
+        stringBytes = position - stringStart;
+      } else if (framer.isInString()) {
+        checkText(stringStart, stringBytes);
+        stringStart = position;
+        stringBytes = 0;
+      }
     }
+    checkText(stringStart, stringBytes);
     return new InputStreamReader(
         new ByteArrayInputStream(body, start, position - start),
         StandardCharsets.UTF_8.newDecoder());
+  }
+
+  private void checkText(int start, int bytes) throws IOException {
+    for (int i = start + 3; bytes > TEXT_BYTES_MAX && i < start + bytes; i++) {
+      boolean isEscape = body[i - 3] == '\\' && body[i - 2] == 'u';
+      if ((body[i - 3] | body[i]) < 0 || (isEscape && (body[i - 1] != '0' || body[i] != '0'))) {
+        throw new IOException("a string of more than 64 KiB must be ASCII");
+      }
+    }
   }
 
   private static InvalidProtocolBufferException invalid(String reason) {

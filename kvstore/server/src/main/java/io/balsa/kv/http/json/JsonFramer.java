@@ -20,4 +20,8 @@ public final class JsonFramer {
     }
     return depth == 0;
   }
+
+  boolean isInString() {
+    return isInString;
+  }
 }

@@ -1,6 +1,5 @@
 package io.balsa.kv.http.json;
 
-import java.util.function.IntConsumer;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
@@ -20,6 +19,7 @@ import java.math.BigDecimal;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 final class RequestParser {
   /** Protobuf's limit for nested messages, which also applies to gRPC. */
   private static final int DEPTH_MAX = 100;
+
+  private static final int NAME_LENGTH_MAX = 1024;
 
   /** A JSON number. The lengths are limited, because the conversion takes more than linear time. */
   private static final Pattern NUMBER =
@@ -52,14 +54,18 @@ final class RequestParser {
   }
 
   private final JsonReader json;
-  private final IntConsumer elementLimit; private int elements; private int depth;
+  private final IntConsumer elementLimit;
+  private int elements;
+  private int depth;
 
-  private RequestParser(Reader text, IntConsumer elementLimit) { this.elementLimit = elementLimit;
+  private RequestParser(Reader text, IntConsumer elementLimit) {
+    this.elementLimit = elementLimit;
     json = new JsonReader(text);
     json.setStrictness(Strictness.STRICT);
   }
 
-  static Message parse(Reader text, Message prototype, IntConsumer elementLimit) throws IOException {
+  static Message parse(Reader text, Message prototype, IntConsumer elementLimit)
+      throws IOException {
     return new RequestParser(text, elementLimit).message(prototype.newBuilderForType());
   }
 
@@ -71,7 +77,7 @@ final class RequestParser {
     Set<GenericDescriptor> seen = new HashSet<>();
     json.beginObject();
     while (json.hasNext()) {
-      FieldDescriptor field = find(message.getDescriptorForType(), unicode(json.nextName()));
+      FieldDescriptor field = find(message.getDescriptorForType(), name());
       if (field != null && !seen.add(field)) {
         throw invalid("is a duplicate field");
       }
@@ -109,7 +115,9 @@ final class RequestParser {
     }
     expect(JsonToken.BEGIN_ARRAY, "must be an array");
     json.beginArray();
-    while (json.hasNext()) { elementLimit.accept(++elements); Object value = value(message, field);
+    while (json.hasNext()) {
+      elementLimit.accept(++elements);
+      Object value = value(message, field);
       if (value != null) {
         message.addRepeatedField(field, value);
       }
@@ -182,7 +190,7 @@ final class RequestParser {
       case BEGIN_OBJECT -> {
         json.beginObject();
         while (json.hasNext()) {
-          unicode(json.nextName());
+          name();
           skip();
         }
         json.endObject();
@@ -197,6 +205,15 @@ final class RequestParser {
       case STRING -> unicode(json.nextString());
       default -> json.skipValue();
     }
+  }
+
+  /** Limits the length, because errors repeat the names of all enclosing fields. */
+  private String name() throws IOException {
+    String name = json.nextName();
+    if (name.length() > NAME_LENGTH_MAX) {
+      throw new MalformedJsonException("the name of a field is too long");
+    }
+    return unicode(name);
   }
 
   /** Rejects unpaired surrogates, which protobuf would replace with question marks. */

@@ -380,11 +380,15 @@ public record ServerConfig(
   }
 
   private static MemoryPlan memory(Flags flags, int requestBytesMax) {
- long heap = heapBytes(flags);
- return new MemoryPlan(heap, flags.given(MEMORY).isPresent() ? heap : JvmHeap.baseBytes(), requestBytesMax + COMMAND_ENVELOPE_BYTES, BackupFlags.hasArchive(flags));
-}
+    long heap = heapBytes(flags);
+    return new MemoryPlan(
+        heap,
+        flags.given(MEMORY).isPresent() ? heap : JvmHeap.baseBytes(),
+        requestBytesMax + COMMAND_ENVELOPE_BYTES,
+        BackupFlags.hasArchive(flags));
+  }
 
-private static long heapBytes(Flags flags) {
+  private static long heapBytes(Flags flags) {
     long jvm = JvmHeap.bytesMax();
     long bytes = flags.given(MEMORY).map(size -> QuotaFlags.bytes(MEMORY, size)).orElse(jvm);
     // The JVM reports a little less than -Xmx, because its collector keeps some space empty.

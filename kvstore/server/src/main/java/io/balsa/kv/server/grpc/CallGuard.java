@@ -1,12 +1,10 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.server.port.ConnectionLimit;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.balsa.kv.http.ClientSession;
-import java.util.Objects;
 import io.balsa.kv.http.IncompleteHeaders;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.server.port.ClientLimits;
+import io.balsa.kv.server.port.ConnectionLimit;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -19,6 +17,8 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,7 @@ final class CallGuard extends Http2FrameListenerDecorator {
 
   private final AtomicInteger streams = new AtomicInteger();
 
-private boolean hasSettings;
+  private boolean hasSettings;
 
   /** Set when the client starts its first call, before {@link #calls} learns of this connection. */
   private @Nullable ChannelHandlerContext context;
@@ -78,14 +78,19 @@ private boolean hasSettings;
             new Http2ConnectionAdapter() {
               @Override
               public void onStreamActive(Http2Stream stream) {
-                guard.streams.incrementAndGet(); calls.onOpened();
+                guard.streams.incrementAndGet();
+                calls.onOpened();
               }
 
-@Override public void onStreamHalfClosed(Http2Stream stream) { guard.resetIfAnswered(stream); }
+              @Override
+              public void onStreamHalfClosed(Http2Stream stream) {
+                guard.resetIfAnswered(stream);
+              }
 
               @Override
               public void onStreamClosed(Http2Stream stream) {
-                guard.streams.decrementAndGet(); calls.onClosed();
+                guard.streams.decrementAndGet();
+                calls.onClosed();
                 guard.requests.onClosed(stream);
                 guard.http.onClosed(stream);
               }
@@ -112,7 +117,8 @@ private boolean hasSettings;
       boolean endOfStream)
       throws Http2Exception {
     if (admit(ctx, streamId, headers, endOfStream)) {
-      listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream); requests.onStarted(ctx, streamId);
+      listener.onHeadersRead(ctx, streamId, headers, padding, endOfStream);
+      requests.onStarted(ctx, streamId);
     }
   }
 
@@ -129,7 +135,8 @@ private boolean hasSettings;
       throws Http2Exception {
     if (admit(ctx, streamId, headers, endOfStream)) {
       listener.onHeadersRead(
-          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream); requests.onStarted(ctx, streamId);
+          ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+      requests.onStarted(ctx, streamId);
     }
   }
 
@@ -188,26 +195,34 @@ private boolean hasSettings;
   }
 
   /** Closes an answered call whose client keeps its side open (RFC 9113, 8.1), because the stream holds memory. */
-private void resetIfAnswered(Http2Stream stream) {
-ChannelHandlerContext ctx = context;
-if (ctx == null || !stream.state().remoteSideOpen() || http.has(stream)) { return; }
-Runnable reset = () -> { if (stream.state().remoteSideOpen()) {
-var unused = handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
-ctx.flush();
-}};
-ctx.executor().execute(reset);
-}
+  private void resetIfAnswered(Http2Stream stream) {
+    ChannelHandlerContext ctx = context;
+    if (ctx == null || !stream.state().remoteSideOpen() || http.has(stream)) {
+      return;
+    }
+    Runnable reset =
+        () -> {
+          if (stream.state().remoteSideOpen()) {
+            var unused =
+                handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
+            ctx.flush();
+          }
+        };
+    ctx.executor().execute(reset);
+  }
 
-/** Returns the number of open calls if the connection is anonymous, and otherwise 0. Thread-safe. */
-int anonymousCalls() {
-ChannelHandlerContext ctx = context;
-return ctx != null && ClientSession.of(ctx.channel()).isAnonymous() ? streams.get() : 0;
-}
+  /** Returns the number of open calls if the connection is anonymous, and otherwise 0. Thread-safe. */
+  int anonymousCalls() {
+    ChannelHandlerContext ctx = context;
+    return ctx != null && ClientSession.of(ctx.channel()).isAnonymous() ? streams.get() : 0;
+  }
 
-/** Closes the connection with all its calls. Thread-safe. */
-void abort() { ConnectionLimit.abort(Objects.requireNonNull(context).channel()); }
+  /** Closes the connection with all its calls. Thread-safe. */
+  void abort() {
+    ConnectionLimit.abort(Objects.requireNonNull(context).channel());
+  }
 
-/** Cancels the calls that make no progress, if others need their memory. Thread-safe. */
+  /** Cancels the calls that make no progress, if others need their memory. Thread-safe. */
   void checkProgress() {
     ChannelHandlerContext ctx = context;
     if (ctx == null) {

@@ -20,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Serves gRPC and HTTP on the same sockets. Opened and closed once, by the thread that runs the server. */
 public final class ClientPort implements AutoCloseable {
-  
 
   /** A message may exceed the maximum request size by this amount, as in etcd. */
   private static final int ENVELOPE_BYTES = 512 * 1024;

@@ -1,14 +1,11 @@
 package io.balsa.kv.server.grpc;
 
-import io.netty.util.AttributeKey;
-import io.balsa.kv.http.ClientSession;
-import com.google.protobuf.Message;
 import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.call.Connection;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.Rpc;
 import io.balsa.kv.http.ClientCertificate;
-import io.balsa.kv.rpc.CallException;
+import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.CallStatus;
 import io.balsa.kv.rpc.ClientId;
 import io.grpc.Attributes;
@@ -17,6 +14,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -29,21 +27,24 @@ final class GrpcCall implements CallTransport {
 
   private static final Attributes.Key<Channel> SOCKET = Attributes.Key.create("socket");
 
-/** Hands the newest call of an anonymous connection to its {@link RequestGate}. gRPC starts it while it reads the headers. */
-static final AttributeKey<CallTransport.Listener> STARTED = AttributeKey.valueOf(GrpcCall.class, "started");
+  /** Hands the newest call of an anonymous connection to its {@link RequestGate}. gRPC starts it while it reads the headers. */
+  static final AttributeKey<CallTransport.Listener> STARTED =
+      AttributeKey.valueOf(GrpcCall.class, "started");
 
-/** The array of a header's name or value, and the reference to it. */
-private static final int ARRAY_BYTES = 24;
+  /** The array of a header's name or value, and the reference to it. */
+  private static final int ARRAY_BYTES = 24;
 
-/** The few headers that this program reads. Cached, because creating a key validates its name. */
+  /** The few headers that this program reads. Cached, because creating a key validates its name. */
   private static final Map<String, Metadata.Key<String>> KEYS = new ConcurrentHashMap<>();
 
   private final ServerCall<?, Object> call;
   private final Metadata headers;
-  private final Connection connection; private final ClientSession session;
+  private final Connection connection;
+  private final ClientSession session;
   private boolean hasSentHeaders;
 
-  private GrpcCall(ServerCall<?, Object> call, Metadata headers, ClientSession session) { this.session = session;
+  private GrpcCall(ServerCall<?, Object> call, Metadata headers, ClientSession session) {
+    this.session = session;
     this.call = call;
     this.headers = headers;
     this.connection = connection(call);
@@ -62,9 +63,11 @@ private static final int ARRAY_BYTES = 24;
   static <Q> ServerCall.Listener<Q> start(
       Dispatcher dispatcher, Rpc rpc, ServerCall<Q, Object> call, Metadata headers) {
     Channel socket = call.getAttributes().get(SOCKET);
-ClientSession session = socket == null ? ClientSession.TRUSTED : ClientSession.of(socket);
-CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers, session));
-if (socket != null && !session.hasUser()) { socket.attr(STARTED).set(events); }
+    ClientSession session = socket == null ? ClientSession.TRUSTED : ClientSession.of(socket);
+    CallTransport.Listener events = dispatcher.start(rpc, new GrpcCall(call, headers, session));
+    if (socket != null && !session.hasUser()) {
+      socket.attr(STARTED).set(events);
+    }
     return new ServerCall.Listener<>() {
       @Override
       public void onMessage(Q request) {
@@ -147,7 +150,13 @@ if (socket != null && !session.hasUser()) { socket.attr(STARTED).set(events); }
     call.close(status.isOk() ? code : code.withDescription(status.text()), new Metadata());
   }
 
-@Override public  boolean isAnonymous() { return session.isAnonymous(); }
+  @Override
+  public boolean isAnonymous() {
+    return session.isAnonymous();
+  }
 
-@Override public  void onUser() { session.onUser(); }
+  @Override
+  public void onUser() {
+    session.onUser();
+  }
 }

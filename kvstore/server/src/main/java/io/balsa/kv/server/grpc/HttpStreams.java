@@ -133,9 +133,11 @@ final class HttpStreams {
     return channel != null;
   }
 
-  boolean has(Http2Stream stream) { return stream.getProperty(key) != null; }
+  boolean has(Http2Stream stream) {
+    return stream.getProperty(key) != null;
+  }
 
-void onClosed(Http2Stream stream) {
+  void onClosed(Http2Stream stream) {
     HttpStream channel = stream.getProperty(key);
     if (channel != null) {
       // The task follows the one that reports the last write.

@@ -1,7 +1,7 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.server.port.ClientLimits;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.Set;
@@ -34,24 +34,31 @@ final class OpenCalls {
   }
 
   /**
- * Closes the anonymous connection with the most calls, unless it has fewer than the anonymous connection that asks.
- * Returns whether the new call may start.
- */
-boolean makeRoom(CallGuard asking) {
-if (!limits.connections().requiresUsers()) { return false; }
-CallGuard busiest = null;
-int most = Math.max(0, asking.anonymousCalls() - 1);
-for (CallGuard other : connections) {
-int calls = other.anonymousCalls();
-if (other != asking && calls > most) { busiest = other; most = calls; }
-}
-if (busiest == null || !connections.remove(busiest)) { return false; }
-limits.memory().rejections().add(Reason.TOO_MANY_CALLS);
-busiest.abort();
-return true;
-}
+   * Closes the anonymous connection with the most calls, unless it has fewer than the anonymous connection that asks.
+   * Returns whether the new call may start.
+   */
+  boolean makeRoom(CallGuard asking) {
+    if (!limits.connections().requiresUsers()) {
+      return false;
+    }
+    CallGuard busiest = null;
+    int most = Math.max(0, asking.anonymousCalls() - 1);
+    for (CallGuard other : connections) {
+      int calls = other.anonymousCalls();
+      if (other != asking && calls > most) {
+        busiest = other;
+        most = calls;
+      }
+    }
+    if (busiest == null || !connections.remove(busiest)) {
+      return false;
+    }
+    limits.memory().rejections().add(Reason.TOO_MANY_CALLS);
+    busiest.abort();
+    return true;
+  }
 
-void addConnection(CallGuard connection) {
+  void addConnection(CallGuard connection) {
     connections.add(connection);
   }
 

@@ -32,9 +32,7 @@ final class PortMultiplexer implements InternalProtocolNegotiator.ProtocolNegoti
     this.http1 = pipeline -> HttpConnection.addTo(pipeline, http, bodyBytesMax, requests);
     this.http2 =
         new HttpStreams.Service(
-            pipeline ->
-                HttpConnection.addToStream(
-                    pipeline, http, bodyBytesMax,  requests),
+            pipeline -> HttpConnection.addToStream(pipeline, http, bodyBytesMax, requests),
             new Semaphore(limits.waitingRequestsMax()));
     this.limits = limits;
     this.calls = calls;

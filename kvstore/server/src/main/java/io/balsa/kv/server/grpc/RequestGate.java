@@ -1,7 +1,8 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.CallTransport;
 import static io.balsa.kv.call.EncodedRequest.UNCOUNTED_BYTES;
+
+import io.balsa.kv.call.CallTransport;
 import io.balsa.kv.http.ClientSession;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.balsa.kv.rpc.MemoryBudget;
@@ -28,11 +29,12 @@ final class RequestGate {
    */
 
   /** Input that a handler hasn't asked for yet reserves no memory up to this size, which is that of one frame. */
-static final int UNREAD_BYTES = 16 << 10;
+  static final int UNREAD_BYTES = 16 << 10;
 
-// Each buffered frame takes objects on the heap, so all but the first few must have a minimum average size.
-private static final int SMALL_FRAMES_MAX = 64;
-private static final int FRAME_BYTES_MIN = 64;
+  // Each buffered frame takes objects on the heap, so all but the first few must have a minimum
+  // average size.
+  private static final int SMALL_FRAMES_MAX = 64;
+  private static final int FRAME_BYTES_MIN = 64;
 
   /** The number of copies of a large request: in gRPC's buffers, the message, the command, and the write batch. */
   private static final int COPIES = 4;
@@ -45,7 +47,8 @@ private static final int FRAME_BYTES_MIN = 64;
   private final Http2FrameListener grpc;
   private final ClientLimits limits;
   private final MemoryBudget budget;
-  private final Http2Connection.PropertyKey key; private final Http2Connection.PropertyKey callKey;
+  private final Http2Connection.PropertyKey key;
+  private final Http2Connection.PropertyKey callKey;
 
   RequestGate(
       CallGuard guard,
@@ -57,17 +60,20 @@ private static final int FRAME_BYTES_MIN = 64;
     this.grpc = grpc;
     this.limits = limits;
     this.budget = limits.memory().requests();
-    this.key = connection.connection().newKey(); this.callKey = connection.connection().newKey();
+    this.key = connection.connection().newKey();
+    this.callKey = connection.connection().newKey();
   }
 
   /** Called after gRPC has read a stream's headers. */
-void onStarted(ChannelHandlerContext ctx, int streamId) {
-CallTransport.Listener call = ctx.channel().attr(GrpcCall.STARTED).getAndSet(null);
-Http2Stream stream = connection.connection().stream(streamId);
-if (call != null && stream != null) { stream.setProperty(callKey, call); }
-}
+  void onStarted(ChannelHandlerContext ctx, int streamId) {
+    CallTransport.Listener call = ctx.channel().attr(GrpcCall.STARTED).getAndSet(null);
+    Http2Stream stream = connection.connection().stream(streamId);
+    if (call != null && stream != null) {
+      stream.setProperty(callKey, call);
+    }
+  }
 
-/** Passes data to gRPC or buffers it. Returns the number of bytes processed by gRPC, for flow control. */
+  /** Passes data to gRPC or buffers it. Returns the number of bytes processed by gRPC, for flow control. */
   int onData(
       ChannelHandlerContext ctx, Http2Stream stream, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
@@ -122,15 +128,15 @@ if (call != null && stream != null) { stream.setProperty(callKey, call); }
 
     private long receivedBytes;
 
-/** Whether the call has failed, so that its further data is dropped. */
-private boolean isRefused;
+    /** Whether the call has failed, so that its further data is dropped. */
+    private boolean isRefused;
 
-/** Whether few enough requests were waiting when this one began to wait. */
-private boolean mayFillWindow;
+    /** Whether few enough requests were waiting when this one began to wait. */
+    private boolean mayFillWindow;
 
-// The input since the last time that no message was incomplete or held.
-private long bufferedFrames;
-private long bufferedBytes;
+    // The input since the last time that no message was incomplete or held.
+    private long bufferedFrames;
+    private long bufferedBytes;
 
     /** The received bytes at the last check; negative before the first check. */
     private long checkedBytes = -1;
@@ -142,29 +148,44 @@ private long bufferedBytes;
 
     int receive(Data data) throws Http2Exception {
       countFrame(data);
-if (!isRefused && held.isEmpty() && isAdmitted(data)) { return forward(data); }
-if (isRefused) { return data.bytes().readableBytes() + data.padding(); }
+      if (!isRefused && held.isEmpty() && isAdmitted(data)) {
+        return forward(data);
+      }
+      if (isRefused) {
+        return data.bytes().readableBytes() + data.padding();
+      }
       data.bytes().retain();
       held.add(data);
-if (bufferedBytes > 2 * UNREAD_BYTES && !mayFillWindow ) { refuse(Reason.TOO_MANY_LARGE_REQUESTS); }
+      if (bufferedBytes > 2 * UNREAD_BYTES && !mayFillWindow) {
+        refuse(Reason.TOO_MANY_LARGE_REQUESTS);
+      }
       return 0;
     }
 
     private void countFrame(Data data) {
-if (held.isEmpty() && !lengths.isIncomplete()) { bufferedFrames = 0; bufferedBytes = 0; }
-bufferedBytes += data.bytes().readableBytes();
-if (++bufferedFrames > SMALL_FRAMES_MAX + bufferedBytes / FRAME_BYTES_MIN && !isRefused) { refuse(Reason.SLOW_REQUEST); }
-}
+      if (held.isEmpty() && !lengths.isIncomplete()) {
+        bufferedFrames = 0;
+        bufferedBytes = 0;
+      }
+      bufferedBytes += data.bytes().readableBytes();
+      if (++bufferedFrames > SMALL_FRAMES_MAX + bufferedBytes / FRAME_BYTES_MIN && !isRefused) {
+        refuse(Reason.SLOW_REQUEST);
+      }
+    }
 
-private void refuse(Reason reason) { isRefused = true; ctx.executor().execute(() -> cancel(reason)); }
+    private void refuse(Reason reason) {
+      isRefused = true;
+      ctx.executor().execute(() -> cancel(reason));
+    }
 
-/** A stream without a call has an unknown method, and gRPC has already answered it. */
-private boolean acceptsLargeInput() {
-CallTransport.Listener call = stream.getProperty(callKey);
-return !ClientSession.of(ctx.channel()).isAnonymous() || (call != null && call.acceptsLargeInput());
-}
+    /** A stream without a call has an unknown method, and gRPC has already answered it. */
+    private boolean acceptsLargeInput() {
+      CallTransport.Listener call = stream.getProperty(callKey);
+      return !ClientSession.of(ctx.channel()).isAnonymous()
+          || (call != null && call.acceptsLargeInput());
+    }
 
-private int forward(Data data) throws Http2Exception {
+    private int forward(Data data) throws Http2Exception {
       return grpc.onDataRead(ctx, stream.id(), data.bytes(), data.padding(), data.endOfStream());
     }
 
@@ -175,11 +196,16 @@ private int forward(Data data) throws Http2Exception {
       if (needed == 0) {
         return true;
       }
-      if (!acceptsLargeInput()) { isRefused = true; return false; } hasReserved = true;
+      if (!acceptsLargeInput()) {
+        isRefused = true;
+        return false;
+      }
+      hasReserved = true;
       if (memory.tryExtend(needed)) {
         return true;
       }
-      mayFillWindow = budget.waiting() < limits.waitingRequestsMax(); var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
+      mayFillWindow = budget.waiting() < limits.waitingRequestsMax();
+      var unused = memory.exchange(needed).thenRun(() -> ctx.executor().execute(this::forwardHeld));
       return false;
     }
 

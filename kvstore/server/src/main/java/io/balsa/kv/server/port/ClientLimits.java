@@ -54,7 +54,8 @@ public record ClientLimits(
   public static ClientLimits of(
       MemoryPlan plan,
       int descriptors,
-      ClientMemory memory, Authenticator auth,
+      ClientMemory memory,
+      Authenticator auth,
       Scheduler scheduler,
       int messageBytesMax) {
     int sockets = descriptors - WORKERS * EVENT_LOOP_DESCRIPTORS;
@@ -85,9 +86,11 @@ public record ClientLimits(
   }
 
   /** The maximum size of a call's headers over HTTP/2: etcd's 16 MiB if the heap is large. They are decoded before they are counted. */
-public int headerBytesMax() { return (int) Math.max(32 << 10, Math.min(16 << 20, memory.headers().bytesMax() / 4)); }
+  public int headerBytesMax() {
+    return (int) Math.max(32 << 10, Math.min(16 << 20, memory.headers().bytesMax() / 4));
+  }
 
-/** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */
+  /** The maximum number of large requests that wait for memory. Each may buffer a full flow-control window. */
   public int waitingRequestsMax() {
     return (int)
         Math.min(memory.requests().bytesMax() / FLOW_CONTROL_WINDOW_BYTES, Integer.MAX_VALUE);

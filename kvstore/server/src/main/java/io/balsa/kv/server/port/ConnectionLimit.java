@@ -1,17 +1,16 @@
 package io.balsa.kv.server.port;
 
-import java.util.Iterator;
-import io.balsa.kv.rpc.ClientMemory;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import io.balsa.kv.call.Authenticator;
 import io.balsa.kv.http.ClientSession;
-import io.balsa.kv.rpc.ClientRejections;
+import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.ClientRejections.Reason;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -21,18 +20,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   /** The number of replaced connections that may still be open, because their event loops close them. */
-private static final int CLOSING_MAX = 16;
+  private static final int CLOSING_MAX = 16;
 
-private final int connectionsMax;
-  private final ClientMemory memory; private final Authenticator auth;
+  private final int connectionsMax;
+  private final ClientMemory memory;
+  private final Authenticator auth;
   private final AtomicInteger open = new AtomicInteger();
 
   /** The connections that may still be anonymous, oldest first. Guarded by this. */
-private final Set<Channel> candidates = new LinkedHashSet<>();
+  private final Set<Channel> candidates = new LinkedHashSet<>();
 
-public ConnectionLimit(int connectionsMax, ClientMemory memory, Authenticator auth) {
+  public ConnectionLimit(int connectionsMax, ClientMemory memory, Authenticator auth) {
     this.connectionsMax = connectionsMax;
-    this.memory = memory; this.auth = auth;
+    this.memory = memory;
+    this.auth = auth;
   }
 
   public int connectionsMax() {
@@ -40,35 +41,53 @@ public ConnectionLimit(int connectionsMax, ClientMemory memory, Authenticator au
   }
 
   /** Whether authentication is enabled. */
-public boolean requiresUsers() { return auth.state().enabled(); }
+  public boolean requiresUsers() {
+    return auth.state().enabled();
+  }
 
-@Override
+  @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     Channel connection = (Channel) message;
     int surplus = open.incrementAndGet() - connectionsMax;
-if (surplus > 0) {
-memory.rejections().add(Reason.TOO_MANY_CONNECTIONS);
-if (surplus > CLOSING_MAX || !closeOldestAnonymous()) { open.decrementAndGet(); connection.unsafe().closeForcibly(); return; }
-}
-ClientSession.attach(connection, auth, memory.headers());
+    if (surplus > 0) {
+      memory.rejections().add(Reason.TOO_MANY_CONNECTIONS);
+      if (surplus > CLOSING_MAX || !closeOldestAnonymous()) {
+        open.decrementAndGet();
+        connection.unsafe().closeForcibly();
+        return;
+      }
+    }
+    ClientSession.attach(connection, auth, memory.headers());
     connection.closeFuture().addListener(closed -> onClosed(connection));
-ctx.fireChannelRead(message); // Assigns the event loop.
-addCandidate(connection);
+    ctx.fireChannelRead(message); // Assigns the event loop.
+    addCandidate(connection);
   }
 
-private synchronized void addCandidate(Channel connection) { if (connection.isOpen()) { candidates.add(connection); } }
+  private synchronized void addCandidate(Channel connection) {
+    if (connection.isOpen()) {
+      candidates.add(connection);
+    }
+  }
 
-private synchronized void onClosed(Channel connection) { open.decrementAndGet(); candidates.remove(connection); }
+  private synchronized void onClosed(Channel connection) {
+    open.decrementAndGet();
+    candidates.remove(connection);
+  }
 
-private synchronized boolean closeOldestAnonymous() {
-for (Iterator<Channel> all = candidates.iterator(); all.hasNext() && requiresUsers(); ) {
-Channel oldest = all.next();
-all.remove();
-if (!ClientSession.of(oldest).hasUser()) { abort(oldest); return true; }
-}
-return false;
-}
+  private synchronized boolean closeOldestAnonymous() {
+    for (Iterator<Channel> all = candidates.iterator(); all.hasNext() && requiresUsers(); ) {
+      Channel oldest = all.next();
+      all.remove();
+      if (!ClientSession.of(oldest).hasUser()) {
+        abort(oldest);
+        return true;
+      }
+    }
+    return false;
+  }
 
-/** Closes a connection without its handlers, which would wait for the end of its calls. */
-public static void abort(Channel connection) { connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise())); }
+  /** Closes a connection without its handlers, which would wait for the end of its calls. */
+  public static void abort(Channel connection) {
+    connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise()));
+  }
 }

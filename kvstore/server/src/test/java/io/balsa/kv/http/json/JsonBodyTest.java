@@ -18,6 +18,7 @@ import io.balsa.kv.proto.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -196,5 +197,26 @@ final class JsonBodyTest {
 
   private static JsonBody body(String json, Message prototype) {
     return new JsonBody(json.getBytes(StandardCharsets.UTF_8), prototype, count -> {});
+  }
+
+  @Test
+  void longNamesAndLongWideStringsAreRefused() {
+    String text = "a".repeat(70_000);
+    Map.of(
+            "{\"" + text + "\":1}",
+            "too long",
+            "{\"x\":\"€" + text + "\"}",
+            "ASCII",
+            "{\"x\":\"" + text + "\\u20ac\",\"y\":1}",
+            "ASCII")
+        .forEach(
+            (json, reason) ->
+                assertThatThrownBy(
+                        new JsonBody(
+                                json.getBytes(StandardCharsets.UTF_8),
+                                PutRequest.getDefaultInstance(),
+                                count -> {})
+                            ::next)
+                    .hasMessageEndingWith(reason));
   }
 }

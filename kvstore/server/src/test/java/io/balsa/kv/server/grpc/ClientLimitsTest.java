@@ -1,10 +1,10 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.TestMember;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.KVGrpc;
@@ -60,7 +60,12 @@ final class ClientLimitsTest {
   private final MemoryBudget responses = new MemoryBudget(8 * MIB);
   private final MemoryBudget requests = new MemoryBudget(8 * MIB);
   private final ClientRejections rejections = new ClientRejections();
-  private final ClientMemory memory = new ClientMemory(responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections); private final ClientLimits limits = new ClientLimits(memory,
+  private final ClientMemory memory =
+      new ClientMemory(
+          responses, requests, MemoryBudget.UNLIMITED, MemoryBudget.UNLIMITED, rejections);
+  private final ClientLimits limits =
+      new ClientLimits(
+          memory,
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           3 * MIB,
           new ConnectionLimit(3, memory, new TestMember()),
@@ -130,7 +135,12 @@ final class ClientLimitsTest {
     int threads = Math.min(32, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     ClientLimits few =
         ClientLimits.of(
-            MemoryPlan.DEFAULT, 256 + 3 * threads, limits.memory(), new TestMember(), limits.scheduler(), MIB);
+            MemoryPlan.DEFAULT,
+            256 + 3 * threads,
+            limits.memory(),
+            new TestMember(),
+            limits.scheduler(),
+            MIB);
     assertThat(few.connections().connectionsMax()).isEqualTo(224);
     assertThat(few.forMonitoring().connections().connectionsMax()).isEqualTo(32);
   }

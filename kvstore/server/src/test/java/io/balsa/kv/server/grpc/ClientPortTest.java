@@ -1,9 +1,9 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.TestMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.http.VersionEndpoint;
@@ -56,7 +56,8 @@ final class ClientPortTest {
       ClientLimits.of(
           MemoryPlan.DEFAULT,
           1000,
-          ClientMemory.of(MemoryPlan.DEFAULT), new TestMember(),
+          ClientMemory.of(MemoryPlan.DEFAULT),
+          new TestMember(),
           Scheduler.ofThreads(new ManualRuntime(1), "test", 1),
           SETTINGS.messageBytesMax());
 

@@ -1,12 +1,13 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.TestMember;
 import static io.balsa.kv.server.grpc.RawHttp2Client.DATA;
 import static io.balsa.kv.server.grpc.RawHttp2Client.END_STREAM;
 import static io.balsa.kv.server.grpc.RawHttp2Client.HEADERS;
 import static io.balsa.kv.server.grpc.RawHttp2Client.RST_STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.call.EncodedRequest;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpExchange;
 import io.balsa.kv.http.HttpReply;
 import io.balsa.kv.rpc.ClientMemory;
@@ -162,11 +163,16 @@ final class HttpOverHttp2Test {
   void bodyNeedsMemoryFromTheSameSizeAsInGrpc() throws Exception {
     MemoryBudget.Reservation all = requests.open();
     all.set(requests.bytesMax());
-    request(1, "POST", 2);
-    request(3, "POST", 1);
-    assertThat(exchanges.take().body().length).isEqualTo(FRAME_BYTES);
+    int uncounted = EncodedRequest.UNCOUNTED_BYTES;
+    client.startRequest(1, "POST", "/page", "text/plain");
+    client.send(RawHttp2Client.DATA, RawHttp2Client.END_STREAM, 1, new byte[uncounted + 1]);
+    client.startRequest(3, "POST", "/page", "text/plain");
+    client.send(RawHttp2Client.DATA, RawHttp2Client.END_STREAM, 3, new byte[uncounted]);
+    client.flush();
+
+    assertThat(exchanges.take().body().length).isEqualTo(uncounted);
     all.close();
-    assertThat(exchanges.take().body()).hasSize(2 * FRAME_BYTES);
+    assertThat(exchanges.take().body()).hasSize(uncounted + 1);
   }
 
   @Test

@@ -1,9 +1,9 @@
 package io.balsa.kv.server.grpc;
 
-import io.balsa.kv.call.TestMember;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.http.HttpRoutes;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.KVGrpc;
@@ -74,7 +74,13 @@ final class PacedResponseTest {
             new ClientPort.Settings(MIB, 100, never, never, never),
             List.of(new Kv().bindService(), new Backup().bindService()),
             new HttpRoutes(),
-            ClientLimits.of(MemoryPlan.DEFAULT, 1000, ClientMemory.UNLIMITED, new TestMember(), scheduler, MIB));
+            ClientLimits.of(
+                MemoryPlan.DEFAULT,
+                1000,
+                ClientMemory.UNLIMITED,
+                new TestMember(),
+                scheduler,
+                MIB));
     channel =
         NettyChannelBuilder.forAddress(socket.address())
             .usePlaintext()

@@ -210,6 +210,9 @@ final class SimTransport implements CallTransport {
     }
   }
 
-/** Each call counts as the first one of its connection. */
-@Override public boolean isAnonymous() { return true; }
+  /** Each call counts as the first one of its connection. */
+  @Override
+  public boolean isAnonymous() {
+    return true;
+  }
 }

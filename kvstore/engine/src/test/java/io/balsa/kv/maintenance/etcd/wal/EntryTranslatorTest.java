@@ -1,6 +1,5 @@
 package io.balsa.kv.maintenance.etcd.wal;
 
-import io.balsa.kv.rpc.ClientId;
 import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,6 +25,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.etcd.WalEntry;
 import io.balsa.kv.proto.etcd.WalRequest;
 import io.balsa.kv.proto.etcd.WalV2Request;
+import io.balsa.kv.rpc.ClientId;
 import io.balsa.kv.state.KvFixture;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateMachine;
@@ -120,7 +120,8 @@ class EntryTranslatorTest {
     assertThat(user.getPassword()).isEmpty();
     assertThat(
             new Passwords(runtime, 1, 4)
-                .matches(new ClientId("", ""), "secret", bytes(user.getHashedPassword()), () -> false)
+                .matches(
+                    new ClientId("", ""), "secret", bytes(user.getHashedPassword()), () -> false)
                 .join())
         .isTrue();
   }
