@@ -191,9 +191,9 @@ public final class LeaseService {
     if (access.isRoot()) {
       return CompletableFuture.completedFuture(null);
     }
-    CompletableFuture<List<ByteString>> keys = new CompletableFuture<>();
-    reads.read(keys, () -> leases.keys(lease));
-    return keys.thenAccept(access::writeKeys);
+    CompletableFuture<Boolean> checked = new CompletableFuture<>();
+reads.read(checked, () -> { leases.forEachKey(lease, key -> access.write(key, ByteString.EMPTY)); return true; });
+return checked.thenAccept(passed -> {});
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> leaseTimeToLive(
@@ -259,7 +259,7 @@ public final class LeaseService {
     Permissions access = Permissions.of(auth.get(), caller); // At least as new as the leases.
     for (LeaseRecord lease : lessor.sortByExpiry(all)) {
       if (!access.isRoot()) {
-        access.readKeys(leases.keys(lease.id()));
+        leases.forEachKey(lease.id(), key -> access.read(key, ByteString.EMPTY));
       }
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
     }

@@ -1,5 +1,6 @@
 package io.balsa.kv.state;
 
+import java.util.function.Consumer;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.history.StatePublisher;
@@ -45,7 +46,10 @@ public final class LeaseView {
     return publisher.read(now -> LeaseTable.keys(now.snapshot(), id, memory));
   }
 
-  /** All leases, ordered by unsigned id. */
+  /** Passes on the keys of a lease, without keeping them in memory. */
+public void forEachKey(long id, Consumer<ByteString> action) { var unused = publisher.read(now -> { LeaseTable.keys(now.snapshot(), id).forEach(action); return true; }); }
+
+/** All leases, ordered by unsigned id. */
   public List<LeaseRecord> all() {
     return all(ResultMemory.UNLIMITED, 0);
   }
