@@ -151,6 +151,17 @@ public final class SimpleTokens implements Tokens {
 
   @Override
   public Caller resolve(String token, AuthState auth) {
+    Session session = session(token, auth);
+    session.lastUsed = nanoClock.getAsLong();
+    return session.caller.toBuilder().setAuthRevision(auth.revision()).build();
+  }
+
+  @Override
+  public Caller peek(String token, AuthState auth) {
+    return session(token, auth).caller;
+  }
+
+  private Session session(String token, AuthState auth) {
     int dot = token.indexOf('.');
     ByteString digest = digest(dot < 0 ? token : token.substring(0, dot));
     Session session = sessions.get(digest);
@@ -162,8 +173,7 @@ public final class SimpleTokens implements Tokens {
       sessions.remove(digest);
       throw KvError.INVALID_AUTH_TOKEN.exception();
     }
-    session.lastUsed = now;
-    return session.caller.toBuilder().setAuthRevision(auth.revision()).build();
+    return session;
   }
 
   @Override

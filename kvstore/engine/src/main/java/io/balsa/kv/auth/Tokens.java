@@ -21,4 +21,9 @@ public interface Tokens {
 
   /** Called on the apply thread when any member has issued a token, and again when this member replays its log. */
   default void onIssued(TokenIssue issued) {}
+
+  /** Like {@link #resolve}, but doesn't prolong the token's life. */
+  default Caller peek(String token, AuthState auth) {
+    return resolve(token, auth);
+  }
 }

@@ -49,6 +49,16 @@ public record UserAuthenticator(
     return Caller.newBuilder().setUser(commonName).setAuthRevision(now.revision()).build();
   }
 
+  @Override
+  public void requireUser(Credentials credentials) {
+    AuthState now = state();
+    String token = credentials.token();
+    if (now.enabled()) {
+      var unused =
+          Permissions.of(now, token == null ? resolve(credentials, now) : tokens.peek(token, now));
+    }
+  }
+
   /**
    * While authentication is enabled, first waits for a read barrier, because this member's users and roles may be
    * outdated. The token is verified only once: as in etcd, a watch continues when its token expires.

@@ -2,7 +2,6 @@ package io.balsa.kv.call;
 
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.state.auth.AuthState;
-import io.balsa.kv.state.auth.Permissions;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,10 +17,5 @@ public interface Authenticator {
   Caller resolve(Credentials credentials, AuthState state);
 
   /** @throws io.balsa.kv.api.KvException if authentication is enabled, and the credentials are not those of a user */
-  default void requireUser(Credentials credentials) {
-    AuthState now = state();
-    if (now.enabled()) {
-      var unused = Permissions.of(now, resolve(credentials, now));
-    }
-  }
+  void requireUser(Credentials credentials);
 }

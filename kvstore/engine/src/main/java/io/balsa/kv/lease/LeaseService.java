@@ -192,8 +192,13 @@ public final class LeaseService {
       return CompletableFuture.completedFuture(null);
     }
     CompletableFuture<Boolean> checked = new CompletableFuture<>();
-reads.read(checked, () -> { leases.forEachKey(lease, key -> access.write(key, ByteString.EMPTY)); return true; });
-return checked.thenAccept(passed -> {});
+    reads.read(
+        checked,
+        () -> {
+          leases.forEachKey(lease, key -> access.write(key, ByteString.EMPTY));
+          return true;
+        });
+    return checked.thenAccept(passed -> {});
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> leaseTimeToLive(

@@ -1,6 +1,5 @@
 package io.balsa.kv.state;
 
-import java.util.function.Consumer;
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.history.StatePublisher;
@@ -9,6 +8,7 @@ import io.balsa.kv.state.rows.LeaseTable;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * A view of the existing leases. Thread-safe; each call reads the newest applied state. After the state machine is
@@ -47,9 +47,16 @@ public final class LeaseView {
   }
 
   /** Passes on the keys of a lease, without keeping them in memory. */
-public void forEachKey(long id, Consumer<ByteString> action) { var unused = publisher.read(now -> { LeaseTable.keys(now.snapshot(), id).forEach(action); return true; }); }
+  public void forEachKey(long id, Consumer<ByteString> action) {
+    var unused =
+        publisher.read(
+            now -> {
+              LeaseTable.keys(now.snapshot(), id).forEach(action);
+              return true;
+            });
+  }
 
-/** All leases, ordered by unsigned id. */
+  /** All leases, ordered by unsigned id. */
   public List<LeaseRecord> all() {
     return all(ResultMemory.UNLIMITED, 0);
   }

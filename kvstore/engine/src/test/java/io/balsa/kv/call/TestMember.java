@@ -87,4 +87,11 @@ public final class TestMember implements Authenticator {
         .setAuthRevision(state.revision())
         .build();
   }
+
+  @Override
+  public void requireUser(Credentials credentials) {
+    if (auth.enabled()) {
+      var unused = resolve(credentials, auth);
+    }
+  }
 }

@@ -366,7 +366,11 @@ class LeaseServiceTest {
     while (leader.replica.heldBarriers() == 0 && !renewal.isDone()) {
       LockSupport.parkNanos(1_000_000);
     }
-    AuthCommandBuilders.rootAndEnable().forEach(change -> { var unusedResult = log.append(CommandCodec.encode(change)); });
+    AuthCommandBuilders.rootAndEnable()
+        .forEach(
+            change -> {
+              var unusedResult = log.append(CommandCodec.encode(change));
+            });
     leader.replica.holdBarriers(false);
     assertThatThrownBy(renewal::get).hasMessageContaining("user name is empty");
   }

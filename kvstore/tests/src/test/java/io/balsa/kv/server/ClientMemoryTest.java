@@ -49,9 +49,9 @@ final class ClientMemoryTest {
   @TempDir private Path dir;
   private final ResourceStack resources = new ResourceStack();
   private final List<Socket> sockets = new ArrayList<>();
-  
-@SuppressWarnings("NullAway.Init") // Each test starts it with its own flags.
-private Cluster cluster;
+
+  @SuppressWarnings("NullAway.Init") // Each test starts it with its own flags.
+  private Cluster cluster;
 
   private AuthClient start(int members, String... flags) throws Exception {
     cluster = TestClusters.start(dir, members, flags);
