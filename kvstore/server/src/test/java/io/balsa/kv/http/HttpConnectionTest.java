@@ -2,6 +2,7 @@ package io.balsa.kv.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.kv.call.TestMember;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -346,5 +347,21 @@ final class HttpConnectionTest {
       out.release();
     }
     return heard.toString();
+  }
+
+  @Test
+  void headersCountByTheirNumberUntilTheConnectionCloses() {
+    MemoryBudget headers = new MemoryBudget(1 << 20);
+    String head = "POST / HTTP/1.1\r\nContent-Length: 1\r\n" + "a:b\r\n".repeat(4000) + "\r\n";
+    List<EmbeddedChannel> clients = List.of(new EmbeddedChannel(), new EmbeddedChannel());
+    for (EmbeddedChannel client : clients) {
+      ClientSession.attach(client, new TestMember(), headers);
+      HttpConnection.addTo(client.pipeline(), new HttpRoutes(), 1, MemoryBudget.UNLIMITED);
+      client.writeInbound(Unpooled.copiedBuffer(head, StandardCharsets.US_ASCII));
+    }
+    assertThat(clients.stream().map(EmbeddedChannel::isOpen)).containsExactly(true, false);
+
+    clients.forEach(EmbeddedChannel::finishAndReleaseAll);
+    assertThat(headers.used()).isZero();
   }
 }

@@ -107,7 +107,7 @@ final class DiagnosticsTest {
     HttpResponse<byte[]> dump = page("/debug/threads");
     assertThat(dump.statusCode()).isEqualTo(200);
     assertThat(new String(dump.body(), StandardCharsets.UTF_8))
-        .contains("\"kv-http\"", "java.lang.Thread.State");
+        .contains("\"kv-debug\"", "java.lang.Thread.State");
     assertThat(new String(page("/debug/pprof/").body(), StandardCharsets.UTF_8))
         .contains("/debug/jfr?seconds=30");
   }

@@ -19,8 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 @Sharable
 public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
-  /** The number of replaced connections that may still be open, because their event loops close them. */
-  private static final int CLOSING_MAX = 16;
 
   private final int connectionsMax;
   private final ClientMemory memory;
@@ -48,10 +46,9 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     Channel connection = (Channel) message;
-    int surplus = open.incrementAndGet() - connectionsMax;
-    if (surplus > 0) {
+    if (open.incrementAndGet() > connectionsMax) {
       memory.rejections().add(Reason.TOO_MANY_CONNECTIONS);
-      if (surplus > CLOSING_MAX || !closeOldestAnonymous()) {
+      if (!closeOldestAnonymous(ctx.channel())) {
         open.decrementAndGet();
         connection.unsafe().closeForcibly();
         return;
@@ -74,11 +71,17 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     candidates.remove(connection);
   }
 
-  private synchronized boolean closeOldestAnonymous() {
+  /** The listener accepts no further connections until the closed one has released its file descriptor. */
+  private synchronized boolean closeOldestAnonymous(Channel listener) {
     for (Iterator<Channel> all = candidates.iterator(); all.hasNext() && requiresUsers(); ) {
       Channel oldest = all.next();
       all.remove();
       if (!ClientSession.of(oldest).hasUser()) {
+        listener.config().setAutoRead(false);
+        oldest
+            .closeFuture()
+            .addListener(
+                closed -> listener.eventLoop().execute(() -> listener.config().setAutoRead(true)));
         abort(oldest);
         return true;
       }

@@ -316,6 +316,30 @@ final class ClientLimitsTest {
   }
 
   @Test
+  void requestInTinyFramesIsRefused() throws Exception {
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, PUT);
+      client.send(RawHttp2Client.DATA, 0, 1, new byte[] {0, 0, 0, 1, 0}); // 256 bytes follow.
+      for (int i = 0; i < 100; i++) {
+        client.send(RawHttp2Client.DATA, 0, 1, new byte[1]);
+      }
+      client.flush();
+
+      assertThat(client.next(RawHttp2Client.RST_STREAM).errorCode()).isEqualTo(REFUSED_STREAM);
+    }
+  }
+
+  @Test
+  void answeredCallIsClosedEvenIfItsClientKeepsItOpen() throws Exception {
+    try (RawHttp2Client client = new RawHttp2Client(socket.address())) {
+      client.startCall(1, "/etcdserverpb.KV/Unknown");
+      client.flush();
+
+      assertThat(client.next(RawHttp2Client.RST_STREAM).errorCode()).isZero();
+    }
+  }
+
+  @Test
   void callWithoutEndIsCancelledWhileOthersWait() throws Exception {
     byte[] value = new byte[20_000];
     byte[] put = PutRequest.newBuilder().setValue(ByteString.copyFrom(value)).build().toByteArray();
