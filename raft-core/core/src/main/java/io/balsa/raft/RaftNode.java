@@ -321,6 +321,19 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Replaces {@link RaftConfig.Builder#logBytesMax} for this node until it stops, for example while its disk is nearly full. If the limit
+   * is lower than before, the node takes a snapshot and shortens its log in the background. Thread-safe.
+   *
+   * @throws IllegalArgumentException if the limit isn't positive
+   */
+  public void limitLog(long bytesMax) {
+    if (bytesMax <= 0) {
+      throw new IllegalArgumentException("bytesMax must be greater than 0, but was " + bytesMax);
+    }
+    driver.limitLog(bytesMax);
+  }
+
+  /**
    * Returns the node's source of time, randomness and threads; see {@link RaftHost.Builder#runtime}. Code that uses it also
    * runs in the simulator. Its timers may end when the node has {@linkplain #stopped stopped}.
    */

@@ -212,8 +212,12 @@ final class GroupApplier<R> {
         });
   }
 
-  ApplicationLogReader logReader() {
-    return logReader;
+  LogCompaction compaction() {
+return compaction;
+}
+
+ApplicationLogReader logReader() {
+return logReader;
   }
 
   ApplicationLogReader committedLogReader() {

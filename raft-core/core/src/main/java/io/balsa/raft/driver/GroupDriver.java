@@ -208,6 +208,14 @@ public final class GroupDriver<R> {
     return result;
   }
 
+  public void limitLog(long bytesMax) {
+    boolean isLower = bytesMax < applier.compaction().bytesMax();
+    applier.compaction().setBytesMax(bytesMax);
+    if (isLower) {
+      applier.takeSnapshot(new CompletableFuture<>());
+    }
+  }
+
   /**
    * Reads consecutive applied entries, starting with {@code fromIndex}, and waits for this entry if necessary. The
    * future completes with at least one entry, or fails with a {@link io.balsa.raft.model.LogCompactedException}.

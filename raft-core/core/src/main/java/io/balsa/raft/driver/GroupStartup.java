@@ -155,7 +155,7 @@ final class GroupStartup<R> {
     GroupApplier<R> applier =
         new GroupApplier<>(
             context,
-            new LogCompaction(context, lastSnapshotIndex(recovery)),
+            new LogCompaction(context, lastSnapshotIndex(recovery), appliedBytes(recovery)),
             () -> publishedStatus.current().firstIndex(),
             recovery.appliedMeta(host.logStore(), group));
     // A node applies only entries that are durable in its own log.
@@ -168,6 +168,12 @@ final class GroupStartup<R> {
         new GroupDriver<>(driver, context, applier, eventHandler, publishedStatus);
     groups.put(group, groupDriver);
     return groupDriver;
+  }
+
+  private AppliedBytes appliedBytes(GroupRecovery recovery) {
+    long base = recovery.log().base().index();
+    long applied = recovery.applied().index();
+    return new AppliedBytes(base, applied, host.logStore().sizeBytes(group, base + 1, applied + 1));
   }
 
   /** Estimates the last snapshot's index. Compaction keeps the last {@code keepEntries} entries before a snapshot. */

@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 final class LogCompaction {
   private static final Logger log = LoggerFactory.getLogger(LogCompaction.class);
 
-  private final GroupId group;
+  /** The precision with which the log is cut, as a part of its limit. */
+private static final int MARKS = 64;
+
+private final GroupId group;
   private final StateMachine<?> stateMachine;
   private final GroupSnapshots snapshots;
   private final HostContext host;
@@ -50,7 +53,19 @@ final class LogCompaction {
   /** The number of entries that the next compaction keeps for {@code keepBytes}. */
   private volatile long entriesInKeepBytes;
 
-  LogCompaction(GroupContext<?> context, long lastSnapshotIndex) {
+  /** See {@link io.balsa.raft.model.RaftConfig.Builder#logBytesMax}. */
+  private volatile long bytesMax;
+
+  /** Accessed only on the apply thread. */
+  private AppliedBytes applied;
+
+  // The last entries that the next compaction removes for bytesMax: normally, and while a follower recovers.
+  private volatile long excessThrough;
+  private volatile long requiredThrough;
+
+  LogCompaction(GroupContext<?> context, long lastSnapshotIndex, AppliedBytes applied) {
+    this.applied = applied;
+    this.bytesMax = context.host().config().logBytesMax();
     this.group = context.group();
     this.stateMachine = context.stateMachine();
     this.snapshots = context.snapshots();
@@ -65,10 +80,21 @@ final class LogCompaction {
   void onApplied(Entry entry) {
     recentEntries++;
     recentBytes += entry.sizeBytes();
+    applied.add(entry, bytesMax / MARKS);
+  }
+
+  /** Thread-safe. */
+  long bytesMax() {
+    return bytesMax;
+  }
+
+  /** Thread-safe. */
+  void setBytesMax(long bytes) {
+    bytesMax = bytes;
   }
 
   boolean isDue(long appliedIndex) {
-    return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries();
+    return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries() || recentBytes > bytesMax / 4 || applied.bytes() > bytesMax;
   }
 
   /** Returns the application's requests, which the next snapshot or flush serves. Thread-safe. */
@@ -85,6 +111,7 @@ final class LogCompaction {
   /** Called after a snapshot from the leader has replaced the state. */
   void onInstalled(long index) {
     lastSnapshotIndex = index;
+applied = new AppliedBytes(index, index, 0);
   }
 
   /** Makes the state durable, unless a snapshot or flush is running. {@code meta} describes the last applied entry. */
@@ -105,6 +132,9 @@ final class LogCompaction {
   private void onStarted(SnapshotMeta meta) {
     lastSnapshotIndex = meta.index();
     requests.onStarted();
+long quarter = bytesMax / 4;
+requiredThrough = applied.trimTo(3 * quarter);
+excessThrough = applied.indexKeeping(2 * quarter);
     if (recentEntries > 0) {
       entriesInKeepBytes = host.config().keepBytes() / (recentBytes / recentEntries);
       recentEntries = 0;
@@ -167,7 +197,8 @@ final class LogCompaction {
   private void onDurable(long index, long startNanos) {
     Failpoints.at(RaftFailpoint.SNAPSHOT_AFTER_TAKEN);
     long kept = Math.max(host.config().keepEntries(), entriesInKeepBytes);
-    inbox.accept(new Input.SnapshotTaken(index, Math.max(0, index - kept)));
+    long through = Math.min(index, Math.max(excessThrough, index - kept));
+    inbox.accept(new Input.SnapshotTaken(index, through, requiredThrough));
     long nanos = host.now() - startNanos;
     metrics.report(to -> to.onSnapshotTaken(nanos));
     requests.onDurable(index);

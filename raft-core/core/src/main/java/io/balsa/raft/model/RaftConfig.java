@@ -51,6 +51,7 @@ public final class RaftConfig {
   private final long snapshotEveryEntries;
   private final long keepEntries;
   private final long keepBytes;
+private final long logBytesMax;
   private final int snapshotChunkBytes;
   private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
@@ -76,6 +77,7 @@ public final class RaftConfig {
     snapshotEveryEntries = builder.snapshotEveryEntries;
     keepEntries = builder.keepEntries;
     keepBytes = builder.keepBytes;
+logBytesMax = builder.logBytesMax;
     snapshotChunkBytes = builder.snapshotChunkBytes;
     inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
@@ -165,7 +167,11 @@ public final class RaftConfig {
     return keepBytes;
   }
 
-  public int snapshotChunkBytes() {
+  public long logBytesMax() {
+return logBytesMax;
+}
+
+public int snapshotChunkBytes() {
     return snapshotChunkBytes;
   }
 
@@ -208,7 +214,7 @@ public final class RaftConfig {
         .add("unappliedEntriesMax=" + unappliedEntriesMax)
         .add("snapshotEveryEntries=" + snapshotEveryEntries)
         .add("keepEntries=" + keepEntries)
-        .add("keepBytes=" + keepBytes)
+        .add("keepBytes=" + keepBytes).add("logBytesMax=" + logBytesMax)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
         .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
@@ -240,6 +246,7 @@ public final class RaftConfig {
     private long snapshotEveryEntries = 10_000;
     private long keepEntries = 5_000;
     private long keepBytes;
+private long logBytesMax = 2048L * MIB;
     private int snapshotChunkBytes = 256 * KIB;
     private int inflightChunksMax = 6;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
@@ -378,6 +385,18 @@ public final class RaftConfig {
     }
 
     /**
+     * The maximum size of the applied entries in each group's log. It overrides the other settings for the log's length: a node takes
+     * a snapshot whenever it has applied a quarter of this size, and then keeps at most half of it, or three quarters while a
+     * follower recovers from a snapshot. Entries that are applied while a snapshot is written can exceed the limit.
+     *
+     * <p>While committed entries of the same size wait for its state machine, a node accepts no further ones. Default: 2 GiB.
+     */
+    public Builder logBytesMax(long value) {
+      logBytesMax = value;
+      return this;
+    }
+
+    /**
      * The maximum size of the chunks in which a snapshot is sent. A receiver reuses up to 131,072 chunks that it already
      * has, if it has the same setting as the sender. Default: 256 KiB.
      */
@@ -454,7 +473,8 @@ public final class RaftConfig {
       require(
           !quiesceAfter.isNegative(), "quiesceAfter must not be negative, but was " + quiesceAfter);
       positive(snapshotEveryEntries, "snapshotEveryEntries");
-      positive(snapshotChunkBytes, "snapshotChunkBytes");
+      positive(logBytesMax, "logBytesMax");
+positive(snapshotChunkBytes, "snapshotChunkBytes");
       require(
           snapshotBytesPerSecond / 1e3 * electionTimeout.toMillis() >= snapshotChunkBytes,
           "snapshotBytesPerSecond ("

@@ -99,10 +99,14 @@ public sealed interface Input {
   /**
    * Reports that a snapshot, or the state machine's own storage, durably contains the effects of all entries up to
    * {@code appliedThrough}. The log may be compacted up to {@code compactThrough}, which is at most
-   * {@code appliedThrough}. If a recovering follower still needs these entries, the core defers the compaction to a
-   * later {@code SnapshotTaken}.
+   * {@code appliedThrough}. If a recovering follower still needs these entries, the core compacts only up to
+   * {@code requiredThrough}, which the limit of the log's size demands, and defers the rest.
    */
-  record SnapshotTaken(long appliedThrough, long compactThrough) implements Input {
+  record SnapshotTaken(long appliedThrough, long compactThrough, long requiredThrough) implements Input {
+    public SnapshotTaken(long appliedThrough, long compactThrough) {
+      this(appliedThrough, compactThrough, 0);
+    }
+
     @Override
     public <T> T accept(Visitor<T> visitor) {
       return visitor.onSnapshotTaken(this);

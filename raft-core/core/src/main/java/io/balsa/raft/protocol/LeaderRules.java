@@ -28,8 +28,7 @@ final class LeaderRules {
   /** The number of election timeouts after which log compaction no longer waits for a silent follower. */
   private static final int SILENT_TIMEOUTS_MAX = 10;
 
-  /** The log size above which compaction no longer waits for any follower, so that the disk doesn't fill up. */
-  private static final long RETAINED_LOG_BYTES_MAX = 2L << 30;
+  
 
   private final CoreState state;
   private final RoleTransitions roles;
@@ -331,12 +330,10 @@ final class LeaderRules {
    */
   boolean mustRetainLog(LeaderState leader) {
     long silenceMax = SILENT_TIMEOUTS_MAX * state.config.electionTimeoutNanos();
-    boolean isNeeded =
+    return
         leader.progress.values().stream()
             .anyMatch(p -> p.isRecovering() && state.now - p.lastContactAt() < silenceMax);
-    return isNeeded
-        && state.sizes.bytesBetween(state.log.base().index(), state.log.lastIndex())
-            < RETAINED_LOG_BYTES_MAX;
+    
   }
 
   /**

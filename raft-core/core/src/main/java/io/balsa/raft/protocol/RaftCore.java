@@ -136,7 +136,13 @@ public final class RaftCore {
     state.wallClockMillis = timeMillis;
   }
 
-  /** Sets whether so many entries of the host's groups wait for the disk that a leader must reject proposals. */
+  /** Estimates the size of the committed entries that aren't applied yet. */
+  public long unappliedBytes() {
+    long applied = Math.max(state.positions.appliedIndex(), state.log.base().index());
+    return applied >= commitIndex() ? 0 : state.sizes.bytesBetween(applied, commitIndex());
+  }
+
+  /** Sets whether so many entries wait for the host's disk or for the state machine that a leader must reject proposals. */
   public void setLogBacklogFull(boolean isFull) {
     state.isLogBacklogFull = isFull;
   }
@@ -408,6 +414,7 @@ public final class RaftCore {
           input.compactThrough(),
           input.appliedThrough());
       state.compactableThrough = Math.max(state.compactableThrough, input.compactThrough());
+state.compactThrough(Math.min(input.requiredThrough(), input.compactThrough()));
       return null;
     }
 

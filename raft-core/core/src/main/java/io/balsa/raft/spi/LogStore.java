@@ -81,6 +81,23 @@ public interface LogStore extends AutoCloseable {
   List<Entry> read(GroupId group, long fromIndex, long toIndex, long bytesMax);
 
   /**
+   * Returns the approximate size of the entries from {@code fromIndex} (inclusive) to {@code toIndex} (exclusive), which the log
+   * contains. Called once after {@link #open}, on the same thread. By default, reads the entries.
+   *
+   * @throws StorageException if an entry is corrupt or can't be read
+   */
+  default long sizeBytes(GroupId group, long fromIndex, long toIndex) {
+    long bytes = 0;
+    long next = fromIndex;
+    while (next < toIndex) {
+      List<Entry> entries = read(group, next, toIndex, 1 << 20);
+      bytes += entries.stream().mapToLong(Entry::sizeBytes).sum();
+      next += Math.max(1, entries.size());
+    }
+    return bytes;
+  }
+
+  /**
    * Allows the store to delete all entries through {@code base}.
    *
    * <p>Called on the log writer thread, after a snapshot or a flush of the state machine has made the effects of the

@@ -1,5 +1,6 @@
 package io.balsa.raft.file.log;
 
+import java.util.stream.LongStream;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -95,6 +96,10 @@ final class GroupIndex {
   /** Returns the size of the group's entries in the segments. */
   long liveBytes() {
     return liveBytes;
+  }
+
+  long sizeBytes(long fromIndex, long toIndex) {
+    return LongStream.range(fromIndex, toIndex).map(index -> sizes.get((int) (index - firstIndex()))).sum();
   }
 
   void open(long newIncarnation) {

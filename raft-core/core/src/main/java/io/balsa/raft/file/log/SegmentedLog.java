@@ -252,7 +252,17 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
-  /** Returns the number of flushes since the log was opened. */
+  @Override
+public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
+lock.readLock().lock();
+try {
+return index(group).sizeBytes(fromIndex, toIndex);
+} finally {
+lock.readLock().unlock();
+}
+}
+
+/** Returns the number of flushes since the log was opened. */
   public long flushes() {
     return appender.flushes();
   }

@@ -181,7 +181,8 @@ final class SwarmConfig {
         .quiesceAfter(Duration.ofNanos(quiesceAfterNanos))
         .bootstrapQuorum(
             majorityStarts ? RaftConfig.BootstrapQuorum.MAJORITY : RaftConfig.BootstrapQuorum.ALL)
-        .buildUnchecked();
+        .logBytesMax(pick(random, 1 << 30, 1 << 30, 20_000, 4_000))
+.buildUnchecked();
   }
 
   /** Returns the names of all kinds of faults. */

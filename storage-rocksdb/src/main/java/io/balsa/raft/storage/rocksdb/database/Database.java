@@ -39,6 +39,10 @@ import org.slf4j.LoggerFactory;
 public class Database {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
+  // By default, RocksDB's own log grows without a limit, and its list of changes to files up to 1 GiB.
+  private static final long INFO_LOG_BYTES_MAX = 1 << 20;
+  private static final long MANIFEST_BYTES_MAX = 4 << 20;
+
   private final RefCount refs = new RefCount();
   private final CountDownLatch freed = new CountDownLatch(1);
   private final List<Runnable> afterFree = new CopyOnWriteArrayList<>();
@@ -66,7 +70,7 @@ public class Database {
             .setCreateMissingColumnFamilies(create)
             .setAtomicFlush(true)
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
-            .setKeepLogFileNum(2);
+            .setMaxLogFileSize(INFO_LOG_BYTES_MAX).setMaxManifestFileSize(MANIFEST_BYTES_MAX).setKeepLogFileNum(2);
     try {
       UnreadableRecords.refuse(path);
       this.disk = fileStoreOf(path.toAbsolutePath().resolveSibling("")); // `path` may not exist yet
