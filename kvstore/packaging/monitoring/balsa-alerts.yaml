@@ -50,13 +50,22 @@ groups:
           description: "NOSPACE: the cluster rejects puts. CORRUPT: the members' data differs, and the cluster rejects all writes."
 
       - alert: BalsaDatabaseAlmostFull
-        expr: etcd_mvcc_db_total_size_in_bytes{job=~".*balsa.*"} / (etcd_server_quota_backend_bytes > 0) > 0.8
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*balsa.*"} / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.job }}: the database of {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota"
           description: "At 100 %, the cluster rejects puts."
+
+      - alert: BalsaDiskAlmostFull
+        expr: balsa_disk_headroom_bytes{job=~".*balsa.*"} < etcd_server_quota_backend_bytes / 4 or balsa_disk_headroom_bytes{job=~".*balsa.*"} < 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }}: the disk of {{ $labels.instance }} is almost full"
+          description: "A member with a full disk falls behind. If no majority has room, the cluster rejects puts."
 
       - alert: BalsaSlowDisk
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*balsa.*"}[5m]))) > 0.5

@@ -17,6 +17,7 @@ import io.balsa.kv.keys.RequestValidator;
 import io.balsa.kv.lease.LeaseFeature;
 import io.balsa.kv.lock.LockFeature;
 import io.balsa.kv.maintenance.AutoCompactor;
+import io.balsa.kv.maintenance.DiskMonitor;
 import io.balsa.kv.maintenance.InitialDataCheck;
 import io.balsa.kv.maintenance.MaintenanceFeature;
 import io.balsa.kv.maintenance.QuotaEnforcer;
@@ -58,6 +59,7 @@ public final class Engine {
   private final MemberContext context;
   private final PeerCalls peers;
   private final PrefixQuotas prefixQuotas;
+  private final DiskMonitor disk;
   private final ReadinessGate gate;
   private final MembershipFeature membership;
   private final AuthFeature auth;
@@ -89,10 +91,13 @@ public final class Engine {
     resources.add("the request router", router::close);
     parts.node().addListener(router::onStatus);
     QuotaEnforcer quota =
-        new QuotaEnforcer(
-            runtime, state, router, parts.self(), config.quota(), parts.disk(), parts.traffic());
+        new QuotaEnforcer(state, router, parts.self(), config.quota(), parts.traffic());
+    this.disk =
+        new DiskMonitor(
+            runtime, parts.node(), parts.self(), peers, parts.volumes(), quota.quotaBytes());
     // The store's quota comes last, because it counts each command that it admits.
-    RequestRouter admitting = router.withAdmission(prefixQuotas.and(quota::refusal));
+    RequestRouter admitting =
+        router.withAdmission(prefixQuotas.and(disk::refusal).and(quota::refusal));
     ClusterMembers members = new ClusterMembers(parts.self(), known, parts.replica());
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);
@@ -120,7 +125,7 @@ public final class Engine {
             leases,
             watches,
             new MaintenanceFeature(
-                context, quota, peers, parts.comparisonPause(), parts.roundTrips()),
+                context, quota, disk, peers, parts.comparisonPause(), parts.roundTrips()),
             new KvService(context, validator),
             new LockFeature(context, validator, leases, watches),
             backup,
@@ -254,6 +259,10 @@ public final class Engine {
 
   public PrefixQuotas prefixQuotas() {
     return prefixQuotas;
+  }
+
+  public DiskMonitor disk() {
+    return disk;
   }
 
   public CallTimers timers() {

@@ -1,6 +1,6 @@
 package io.balsa.kv.engine;
 
-import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.members.MemberList;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.Feature;
@@ -40,7 +40,7 @@ public record EngineParts(
     Replica replica,
     PeerNetwork network,
     ClientMemory memory,
-    FreeDiskSpace disk,
+    List<Volume> volumes,
     PrefixTraffic traffic,
     Duration comparisonPause,
     BiConsumer<MemberId, Duration> roundTrips,

@@ -5,33 +5,45 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
-/** The Maintenance and Standby services, the storage quota, and the consistency check. Thread-safe. */
+/** The Maintenance and Standby services, the storage quota, the disk, and the consistency check. Thread-safe. */
 public final class MaintenanceFeature implements Feature {
+  private static final Duration MEASUREMENT_INTERVAL = Duration.ofMillis(250);
+
   private final QuotaEnforcer quota;
+  private final DiskMonitor disk;
+  private final SpaceReclaimer reclaimer;
+  private final SnapshotStreams snapshots;
+  private final RaftRuntime.Lane measuring;
   private final Duration comparisonPause;
   private final ConsistencyChecker checker;
   private final MaintenanceService service;
 
   /**
-   * The feature starts and closes the quota enforcer.
+   * The feature runs the measurements of the quota and the disk.
    *
    * @param roundTrips receives the round-trip times to the other voters
    */
   public MaintenanceFeature(
       MemberContext context,
       QuotaEnforcer quota,
+      DiskMonitor disk,
       PeerCalls peers,
       Duration comparisonPause,
       BiConsumer<MemberId, Duration> roundTrips) {
     this.quota = quota;
+    this.disk = disk;
+    this.measuring = context.runtime().lane("kv-space");
+    this.reclaimer = new SpaceReclaimer(context.runtime(), context.state().space(), disk);
+    this.snapshots = new SnapshotStreams(context.runtime(), context.state(), context.members());
     this.comparisonPause = comparisonPause;
     this.checker = new ConsistencyChecker(context, peers, roundTrips);
     InitialDataCheck.serve(context.runtime(), context.state(), peers);
-    this.service = new MaintenanceService(context, quota);
+    this.service = new MaintenanceService(context, quota, reclaimer, snapshots);
   }
 
   @Override
@@ -42,7 +54,15 @@ public final class MaintenanceFeature implements Feature {
   @Override
   public void start() {
     checker.start(comparisonPause);
-    quota.start();
+    reclaimer.start();
+    disk.measure();
+    measuring.repeat(MEASUREMENT_INTERVAL, this::measure);
+  }
+
+  private void measure() {
+    quota.measure();
+    disk.measure();
+    snapshots.releaseSpace(disk.isUnderPressure());
   }
 
   @Override
@@ -53,7 +73,7 @@ public final class MaintenanceFeature implements Feature {
   @Override
   public void close() {
     try (service) {
-      quota.close();
+      measuring.close();
     }
   }
 }

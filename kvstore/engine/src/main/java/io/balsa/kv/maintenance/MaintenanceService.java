@@ -43,6 +43,7 @@ public final class MaintenanceService implements AutoCloseable {
   private final RequestRouter router;
   private final KvStateMachine state;
   private final QuotaEnforcer quota;
+  private final SpaceReclaimer reclaimer;
   private final DowngradeValidator downgrades;
   private final SnapshotStreams snapshots;
   private final DiagnosticLane reports;
@@ -50,14 +51,19 @@ public final class MaintenanceService implements AutoCloseable {
   /** A single thread, because a hash reads all data. Several at a time would delay the reads of other clients. */
   private final Scheduler hashes;
 
-  public MaintenanceService(MemberContext member, QuotaEnforcer quota) {
+  MaintenanceService(
+      MemberContext member,
+      QuotaEnforcer quota,
+      SpaceReclaimer reclaimer,
+      SnapshotStreams snapshots) {
+    this.reclaimer = reclaimer;
     this.member = member;
     this.router = member.router();
     this.state = member.state();
     this.quota = quota;
     this.hashes = Scheduler.ofThreads(member.runtime(), "kv-hash", 1);
-    this.snapshots = new SnapshotStreams(member.runtime(), state, member.members());
     this.reports = new DiagnosticLane(member.runtime(), "kv-status");
+    this.snapshots = snapshots;
     this.downgrades = new DowngradeValidator(router, state);
   }
 
@@ -80,8 +86,8 @@ public final class MaintenanceService implements AutoCloseable {
             .setHeader(header())
             .setVersion(ServerVersion.ETCD)
             .setStorageVersion(ServerVersion.STORAGE)
-            .setDbSize(state.dbSize())
-            .setDbSizeInUse(state.dbSizeInUse())
+            .setDbSizeInUse(state.space().liveBytes())
+            .setDbSize(state.space().totalBytes())
             .setDbSizeQuota(quota.quotaBytes())
             .setRaftTerm(node.term())
             .setRaftIndex(node.commitIndex())
@@ -126,7 +132,7 @@ public final class MaintenanceService implements AutoCloseable {
 
   /** Responds when the space has been reclaimed. Reads and writes continue in the meantime. */
   private CompletableFuture<DefragmentResponse> defragment(DefragmentRequest request, Call call) {
-    return quota.reclaim().thenApply(done -> DefragmentResponse.getDefaultInstance());
+    return reclaimer.reclaim().thenApply(done -> DefragmentResponse.getDefaultInstance());
   }
 
   private CompletableFuture<DowngradeResponse> downgrade(DowngradeRequest request, Call call) {

@@ -3,6 +3,7 @@ package io.balsa.kv.maintenance;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvError.Code;
 import io.balsa.kv.call.StreamPump.Source;
+import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.rpc.CallException;
 import java.io.IOException;
@@ -23,10 +24,15 @@ final class OpenSnapshots {
 
   private final int openMax;
   private final LongSupplier nanoTime;
+  private final LongSupplier removedBytes;
   private final Set<OpenSnapshot> open = new LinkedHashSet<>(); // Guarded by this.
 
-  /** @param nanoTime a monotonic clock */
-  OpenSnapshots(int openMax, LongSupplier nanoTime) {
+  /**
+   * @param nanoTime a monotonic clock
+   * @param removedBytes the size of all history that was ever removed
+   */
+  OpenSnapshots(int openMax, LongSupplier nanoTime, LongSupplier removedBytes) {
+    this.removedBytes = removedBytes;
     this.openMax = openMax;
     this.nanoTime = nanoTime;
   }
@@ -52,16 +58,24 @@ final class OpenSnapshots {
     }
   }
 
+  /** Ends the snapshots for which two of three hold: the client has stalled, the snapshot keeps removed history, the disk is under pressure. */
+  synchronized void releaseSpace(boolean underPressure) {
+    open.removeIf(snapshot -> snapshot.endToReleaseSpace(underPressure));
+  }
+
   private synchronized void remove(OpenSnapshot snapshot) {
     open.remove(snapshot);
   }
 
   private final class OpenSnapshot implements Source<SnapshotResponse> {
+    private final long removedBefore = removedBytes.getAsLong();
+
     // The following fields are guarded by `this`.
     /** Null before the snapshot is ready, and after it was closed. */
     private @Nullable Source<SnapshotResponse> source;
 
     private long lastMessageNanos;
+    private String endReason = "the client read nothing for a minute";
 
     private synchronized void start(Source<SnapshotResponse> ready) {
       source = ready;
@@ -72,12 +86,26 @@ final class OpenSnapshots {
     public synchronized @Nullable SnapshotResponse next() throws IOException {
       if (source == null) {
         throw new CallException(
-            Code.ABORTED,
-            "the snapshot was cancelled because the client read nothing for a minute and"
-                + " another client requested a snapshot; start again");
+            Code.ABORTED, "the snapshot was cancelled because " + endReason + "; start again");
       }
       lastMessageNanos = nanoTime.getAsLong();
       return source.next();
+    }
+
+    private boolean endToReleaseSpace(boolean underPressure) {
+      boolean keepsHistory = removedBytes.getAsLong() - removedBefore > DiskPlan.NEGLIGIBLE_BYTES;
+      return keepsHistory && underPressure
+          ? endNow()
+          : (keepsHistory || underPressure) && endIfStalled();
+    }
+
+    private synchronized boolean endNow() {
+      if (source == null) {
+        return false;
+      }
+      endReason = "it kept compacted history on a disk that is nearly full";
+      closeSource();
+      return true;
     }
 
     private synchronized boolean endIfStalled() {

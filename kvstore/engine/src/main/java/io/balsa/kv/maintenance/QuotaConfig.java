@@ -1,7 +1,5 @@
 package io.balsa.kv.maintenance;
 
-import java.time.Duration;
-
 /**
  * The settings of the {@link QuotaEnforcer}. Immutable.
  *
@@ -9,11 +7,7 @@ import java.time.Duration;
  * @param manualDisarm whether only an operator disarms the NOSPACE alarm, as in etcd. If false, the member disarms the
  *     alarm when enough space is free again
  */
-public record QuotaConfig(long quotaBytes, boolean manualDisarm, Duration measurementInterval) {
-
-  public static QuotaConfig of(long quotaBytes, boolean manualDisarm) {
-    return new QuotaConfig(quotaBytes, manualDisarm, Duration.ofMillis(250));
-  }
+public record QuotaConfig(long quotaBytes, boolean manualDisarm) {
 
   boolean isWithinQuota(long bytes) {
     return quotaBytes <= 0 || bytes < quotaBytes;

@@ -1,7 +1,6 @@
 package io.balsa.kv.maintenance;
 
 import io.balsa.kv.api.KvError;
-import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.AlarmType;
@@ -12,13 +11,12 @@ import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Alarm;
-import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.spi.RaftRuntime.Lane;
-import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,31 +25,24 @@ import org.slf4j.LoggerFactory;
  * Enforces the storage quota of this member. Checks each command before it is proposed, and rejects the command if it
  * would exceed the quota. Also raises the NOSPACE alarm, which makes every member reject commands that need space.
  *
- * <p>Thread-safe. {@link #refusal} is fast; measuring and reclaiming space run on two separate lanes.
+ * <p>Thread-safe. No method blocks.
  */
-public final class QuotaEnforcer implements AutoCloseable {
+public final class QuotaEnforcer {
   /*
+   * The quota limits the live bytes, which are the same on all members. An alarm therefore never reflects one member's disk or files.
    * A full store recovers without an operator, because deletes and compactions are still admitted:
    *
-   *   full ──► NOSPACE ──► clients delete and compact ──► history is removed ──► reclaim ──► below 90 % ──► NOSPACE is disarmed
+   *   full ──► NOSPACE ──► clients delete and compact ──► history is removed ──► below 90 % ──► NOSPACE is disarmed
    *
-   * Removing history only adds tombstones to the database. The disk space is freed when RocksDB rewrites its files.
-   * Normally, writes cause RocksDB to rewrite files, but a full store rejects writes. Therefore, while the alarm is
-   * active, this class reclaims space once after each compaction.
-   *
-   * Measuring the store's size acquires a lock in the store. Therefore the size is measured only at intervals and
-   * before a command is rejected. Between measurements, the costs of the commands that this member admits are added to
-   * the measured size. Commands that other members admit are counted only by the next measurement, so the store can
-   * exceed its quota by the size of the commands in flight.
-   *
-   * The disk reserve (FreeDiskSpace) acts as a second quota: a member whose free disk space has shrunk to the reserve
-   * is also full.
+   * Between measurements, the costs of the commands that this member admits are added to the measured size. Commands that other
+   * members admit are counted only by the next measurement, so the store can exceed its quota by the size of the commands in flight.
    */
 
-  /** The maximum number of copies of a value on disk: two in the log (WAL and file) and two in state files. */
-  private static final int COPIES_MAX = 4;
-
-  private static final Duration RECLAIM_RETRY = Duration.ofSeconds(10);
+  /**
+   * The measurements after which a member disarms the needless alarm of another member, which may have failed. It waits, because a
+   * member with a lower quota raises its alarm again.
+   */
+  static final int PATIENCE = 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(QuotaEnforcer.class);
 
@@ -59,55 +50,34 @@ public final class QuotaEnforcer implements AutoCloseable {
   private final RequestRouter router;
   private final MemberId self;
   private final QuotaConfig config;
-  private final FreeDiskSpace disk;
+
   private final PrefixTraffic traffic;
-  private final Lane measuring;
-  private final SpaceReclaimer reclaimer;
 
-  private volatile long measuredBytes;
-
-  /** The free disk space without the reserve, at the latest measurement. */
-  private volatile long headroomBytes;
+  /** All bytes that were ever written, at the latest measurement. Removals count at once. */
+  private volatile long measuredWrittenBytes;
 
   /** The total cost of the commands that were admitted since the latest measurement. */
   private final AtomicLong admittedBytes = new AtomicLong();
 
   private final AtomicBoolean isUpdatingAlarm = new AtomicBoolean();
 
-  // The following fields are confined to the measuring lane.
-
-  /** The compacted revision for which space was last reclaimed. */
-  private long lastReclaimed = Long.MIN_VALUE;
-
-  /** The revision of the compaction to which {@link #removal} belongs. */
-  private long compaction;
-
-  /** Completes when the latest compaction has deleted the old revisions; null if no deletion is pending. */
-  private @Nullable CompletableFuture<Void> removal;
+  /** The consecutive measurements that found an alarm although the store had room. Used only by {@link #measure}. */
+  private int needlessAlarms;
 
   public QuotaEnforcer(
-      RaftRuntime runtime,
       KvStateMachine state,
       RequestRouter router,
       MemberId self,
       QuotaConfig config,
-      FreeDiskSpace disk,
       PrefixTraffic traffic) {
-    this.disk = disk;
+
     this.traffic = traffic;
     this.state = state;
     this.router = router;
     this.self = self;
     this.config = config;
-    this.reclaimer = new SpaceReclaimer(runtime, state);
-    this.measuring = runtime.lane("kv-space");
-    this.measuredBytes = state.dbSize();
-    this.headroomBytes = disk.headroomBytes();
-  }
 
-  /** Starts the measurements. Call once, after the Raft node has started, because alarms are replicated through Raft. */
-  public void start() {
-    measuring.repeat(config.measurementInterval(), this::measure);
+    this.measuredWrittenBytes = state.applied().writtenBytes();
   }
 
   /** Returns the error to reject a command with, or empty to admit it. */
@@ -117,125 +87,105 @@ public final class QuotaEnforcer implements AutoCloseable {
       return alarmRefusal;
     }
     long cost = SpaceCost.of(command);
-    if (cost == 0 || admit(cost) || measureAndAdmit(cost)) {
+    if (cost == 0 || admit(cost)) {
       return Optional.empty();
     }
-    updateAlarm(true);
+    raiseAlarm();
     return Optional.of(KvError.NO_SPACE);
   }
 
   private boolean admit(long cost) {
     long admitted = admittedBytes.addAndGet(cost);
-    if (config.isWithinQuota(measuredBytes + admitted) && headroomBytes > COPIES_MAX * admitted) {
+    if (config.isWithinQuota(measuredWrittenBytes - state.space().removedBytes() + admitted)) {
       return true;
     }
     admittedBytes.addAndGet(-cost);
     return false;
   }
 
-  /**
-   * Retries an admission, which may have missed freed space or overlapped with {@link #measure}. Commands may be in flight, so
-   * {@link #admittedBytes} isn't reset.
-   */
-  private boolean measureAndAdmit(long cost) {
-    long bytes = state.dbSize();
-    long headroom = disk.headroomBytes();
-    if (bytes < measuredBytes || headroom > headroomBytes) {
-      measuredBytes = bytes;
-      headroomBytes = headroom;
-    }
-    return admit(cost);
-  }
-
-  /** Measures the store and the disk, then updates the alarm or reclaims space. Called by one thread at a time. */
+  /** Measures the store, and updates the alarms. Called periodically, by one thread at a time, after the node has started. */
   void measure() {
-    headroomBytes = disk.headroomBytes();
-    long bytes = state.dbSize();
+    long bytes = state.space().liveBytes();
     admittedBytes.set(0); // First, because the new size includes these commands.
-    measuredBytes = bytes;
-    Optional<Alarm> alarm = ownAlarm();
+    measuredWrittenBytes = state.applied().writtenBytes();
     if (config.manualDisarm()) {
       // Only a rejected command raises the alarm. Otherwise, an operator couldn't disarm it while
       // the store is full.
       return;
     }
-    if (alarm.isEmpty()) {
-      if (!config.isWithinQuota(measuredBytes) || headroomBytes <= 0) {
-        updateAlarm(true);
-      }
-    } else if (alarm.get().raisedBy() == Alarm.RaisedBy.MEMBER) {
-      if (config.hasHeadroom(measuredBytes) && hasHeadroom()) {
-        updateAlarm(false);
-      } else {
-        reclaimAfterCompaction();
+    if (!config.isWithinQuota(bytes)) {
+      raiseAlarm();
+    }
+    List<Alarm> needless =
+        state.alarms().active().stream()
+            .filter(
+                alarm ->
+                    alarm.type() == AlarmType.NOSPACE
+                        && alarm.raisedBy() == Alarm.RaisedBy.MEMBER
+                        && config.hasHeadroom(bytes))
+            .toList();
+    needlessAlarms = needless.isEmpty() ? 0 : needlessAlarms + 1;
+    for (Alarm alarm : needless) {
+      if (alarm.memberId() == self.value() || needlessAlarms % PATIENCE == 0) {
+        // Without the barrier, a member that can't apply entries would disarm all later alarms too.
+        updateAlarm(() -> router.readBarrier().thenCompose(passed -> disarm(alarm)));
       }
     }
   }
 
-  /** Whether so much disk space is free that the next put wouldn't raise the alarm again. */
-  private boolean hasHeadroom() {
-    return headroomBytes > disk.reserveBytes() / 4;
+  private long compacted() {
+    return state.applied().compacted();
   }
 
-  private void reclaimAfterCompaction() {
-    if (removal == null) {
-      compaction = state.events().compactedRevision();
-      if (compaction == lastReclaimed) {
-        return;
-      }
-      removal = state.compactionDone(compaction);
+  private CompletableFuture<Void> disarm(Alarm alarm) {
+    if (!config.hasHeadroom(state.space().liveBytes())) {
+      return CompletableFuture.completedFuture(null);
     }
-    if (removal.isDone()) {
-      lastReclaimed = removal.isCompletedExceptionally() ? lastReclaimed : compaction;
-      removal = null;
-      var unused =
-          reclaimer
-              .reclaim()
-              .whenCompleteAsync((done, failure) -> retryIfFailed(failure), measuring);
-    }
+    LOG.info(
+        "disarming the NOSPACE alarm of {}: the store uses {} bytes (quota {})",
+        new MemberId(alarm.memberId()),
+        state.space().liveBytes(),
+        quotaBytes());
+    return report(alarm.memberId(), false);
   }
 
-  /** Retries a failed reclaim after a pause. The reclaim itself needs free space, which may be available by then. */
-  private void retryIfFailed(@Nullable Throwable failure) {
-    if (failure == null) {
+  /** Raises the alarm, unless the store is full only on this member, which has yet to apply or finish a compaction. */
+  private void raiseAlarm() {
+    long compacted = compacted();
+    if (!state.space().isSettled()
+        || state.alarms().find(self.value(), AlarmType.NOSPACE).isPresent()) {
       return;
+    }
+    // With manual disarming, clients expect the alarm right after a rejected command, as from etcd.
+    updateAlarm(
+        () ->
+            config.manualDisarm()
+                ? raiseAt(compacted)
+                : router.readBarrier().thenCompose(passed -> raiseAt(compacted)));
+  }
+
+  private CompletableFuture<Void> raiseAt(long compacted) {
+    if (compacted != compacted()) {
+      return CompletableFuture.completedFuture(null);
     }
     LOG.warn(
-        "can't reclaim disk space: {}; retrying in {} s",
-        KvException.unwrap(failure).getMessage(),
-        RECLAIM_RETRY.toSeconds());
-    measuring.schedule(RECLAIM_RETRY, () -> lastReclaimed = Long.MIN_VALUE);
+        "raising the NOSPACE alarm: the store uses {} bytes (quota {}); to free space, delete keys and compact the history; {}",
+        state.space().liveBytes(),
+        quotaBytes(),
+        traffic.describeWrites());
+    return report(self.value(), true);
   }
 
-  private Optional<Alarm> ownAlarm() {
-    return state.alarms().find(self.value(), AlarmType.NOSPACE);
+  private CompletableFuture<Void> report(long member, boolean full) {
+    SpaceReport report = SpaceReport.newBuilder().setMemberId(member).setFull(full).build();
+    return router.propose(KvCommand.newBuilder().setSpaceReport(report)).thenAccept(done -> {});
   }
 
-  private void updateAlarm(boolean full) {
-    if (full == ownAlarm().isPresent() || !isUpdatingAlarm.compareAndSet(false, true)) {
-      return;
+  /** Starts an update unless one is in progress. */
+  private void updateAlarm(Supplier<CompletableFuture<?>> update) {
+    if (isUpdatingAlarm.compareAndSet(false, true)) {
+      var unused = update.get().whenComplete((done, failure) -> onAlarmUpdated(failure));
     }
-    if (full) {
-      LOG.warn(
-          "raising the NOSPACE alarm: the store uses {} bytes (quota {}), the disk has {} bytes"
-              + " free above its reserve; to free space, delete keys and compact the history; {}",
-          measuredBytes,
-          quotaBytes(),
-          headroomBytes,
-          traffic.describeWrites());
-    } else {
-      LOG.info(
-          "disarming the NOSPACE alarm: the store uses {} bytes (quota {}), the disk has {} bytes"
-              + " free above its reserve",
-          measuredBytes,
-          quotaBytes(),
-          headroomBytes);
-    }
-    SpaceReport report = SpaceReport.newBuilder().setMemberId(self.value()).setFull(full).build();
-    var unused =
-        router
-            .propose(KvCommand.newBuilder().setSpaceReport(report))
-            .whenComplete((done, failure) -> onAlarmUpdated(failure));
   }
 
   private void onAlarmUpdated(@Nullable Throwable failure) {
@@ -245,18 +195,7 @@ public final class QuotaEnforcer implements AutoCloseable {
     }
   }
 
-  /** Frees the disk space of all data that was deleted before this call, and then completes the returned future. */
-  public CompletableFuture<Void> reclaim() {
-    return reclaimer.reclaim();
-  }
-
   public long quotaBytes() {
     return config.quotaBytes();
-  }
-
-  /** Stops the measurements, and waits for the one in progress. Reclaims end when the store is closed. */
-  @Override
-  public void close() {
-    measuring.close();
   }
 }

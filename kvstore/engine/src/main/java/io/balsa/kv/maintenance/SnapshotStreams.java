@@ -37,7 +37,7 @@ final class SnapshotStreams implements AutoCloseable {
 
   SnapshotStreams(RaftRuntime runtime, KvStateMachine state, MemberDirectory members) {
     this.threads = Scheduler.ofThreads(runtime, "kv-snapshot", OPEN_MAX + 1);
-    this.snapshots = new OpenSnapshots(OPEN_MAX, runtime::nanoTime);
+    this.snapshots = new OpenSnapshots(OPEN_MAX, runtime::nanoTime, state.space()::removedBytes);
     this.members = members;
     this.state = state;
   }
@@ -50,6 +50,11 @@ final class SnapshotStreams implements AutoCloseable {
         CompletableFuture.completedFuture(true),
         () -> snapshots.open(() -> open(format, self, call)),
         0);
+  }
+
+  /** See {@link OpenSnapshots#releaseSpace}. */
+  void releaseSpace(boolean underPressure) {
+    snapshots.releaseSpace(underPressure);
   }
 
   private SnapshotSource open(Format format, ResponseHeader self, Call call) {

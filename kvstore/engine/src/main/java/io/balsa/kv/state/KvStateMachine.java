@@ -61,6 +61,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final Compactor compactor;
+  private final StateSpace space;
   private final ApplyHooks hooks;
   private final EventSource events;
   private final LeaseView leases;
@@ -101,6 +102,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
     publishStored();
     this.compactor = new Compactor(store, publisher, config.compaction());
+    this.space = new StateSpace(store, publisher, compactor);
   }
 
   /**
@@ -238,14 +240,8 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     return publisher.auth();
   }
 
-  /** The size of the store on disk and in memtables, in bytes; never 0. */
-  public long dbSize() {
-    return store.sizeBytes();
-  }
-
-  /** An estimate of {@link #dbSize} without the space that {@link #reclaimSpace} could free; never 0. */
-  public long dbSizeInUse() {
-    return store.liveBytes();
+  public StateSpace space() {
+    return space;
   }
 
   public CacheSizes cacheSizes() {
@@ -253,18 +249,6 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
         now ->
             new CacheSizes(
                 store.cacheBytes(), now.versionCache().valueBytes(), now.rangeCache().bytes()));
-  }
-
-  /**
-   * Frees the disk space of deleted rows by rewriting the files. Blocks, while reads and writes continue. Throws
-   * {@link io.balsa.raft.model.NodeStoppedException} if the state machine is closed before the method has finished.
-   */
-  public void reclaimSpace() {
-    // The published snapshot may be older than the last compaction. It would then prevent the store
-    // from freeing the removed rows.
-    publisher.refresh(store::snapshot);
-    Failpoints.at(KvFailpoint.RECLAIM_BEFORE);
-    store.reclaim();
   }
 
   /**

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 final class OpenSnapshotsTest {
   private long now = 5;
-  private final OpenSnapshots snapshots = new OpenSnapshots(2, () -> now);
+  private long removedBytes;
+  private final OpenSnapshots snapshots = new OpenSnapshots(2, () -> now, () -> removedBytes);
   private final List<String> closed = new ArrayList<>();
 
   private Source<SnapshotResponse> open(String name) {
@@ -31,6 +32,25 @@ final class OpenSnapshotsTest {
 
   private void advance(double minutes) {
     now += (long) (minutes * OpenSnapshots.STALLED_AFTER.toNanos());
+  }
+
+  @Test
+  void snapshotThatKeepsRemovedHistoryEndsWhenStalledOrUnderPressure() throws IOException {
+    Source<SnapshotResponse> stalled = open("stalled");
+    advance(2);
+    Source<SnapshotResponse> slow = open("slow");
+    snapshots.releaseSpace(false);
+    assertThat(closed).isEmpty();
+
+    removedBytes += 100 << 20;
+    snapshots.releaseSpace(false);
+    assertThat(closed).containsExactly("stalled");
+    assertThatThrownBy(stalled::next).hasMessageContaining("read nothing");
+
+    Source<SnapshotResponse> recent = open("recent");
+    snapshots.releaseSpace(true);
+    assertThatThrownBy(slow::next).hasMessageContaining("nearly full");
+    assertThat(recent.next()).isNotNull();
   }
 
   @Test

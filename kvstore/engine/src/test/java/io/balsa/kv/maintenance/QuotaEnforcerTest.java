@@ -15,18 +15,17 @@ import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.command.SpaceReport;
 import io.balsa.kv.request.ImmediateReplica;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.KvStateMachine;
-import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -38,7 +37,6 @@ class QuotaEnforcerTest {
   private static final MemberId SELF = new MemberId(7);
   private static final int VALUE_BYTES = 1000;
 
-  /** Never advanced, so that no reclaim in the background changes the size of the store. */
   private final ManualRuntime runtime = new ManualRuntime(1);
 
   private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
@@ -53,12 +51,9 @@ class QuotaEnforcerTest {
   /** The clients' router, with admission control. */
   private RequestRouter admitted = router;
 
-  private final Disk disk = new Disk();
-  private final List<QuotaEnforcer> enforcers = new ArrayList<>();
-
   @AfterEach
   void close() {
-    enforcers.forEach(QuotaEnforcer::close);
+
     router.close();
     state.close();
   }
@@ -70,7 +65,7 @@ class QuotaEnforcerTest {
 
   @Test
   void putFailsWhenItReachesTheQuota() {
-    long sizeAfter = state.dbSize() + SpaceCost.of(put("a"));
+    long sizeAfter = SpaceCost.of(put("a"));
     QuotaEnforcer above = enforcer(sizeAfter + 1, false);
     assertThat(above.refusal(put("a"))).isEmpty();
     QuotaEnforcer at = enforcer(sizeAfter, false);
@@ -83,14 +78,14 @@ class QuotaEnforcerTest {
 
   @Test
   void putFailsWhenItExceedsTheQuota() {
-    long sizeAfter = state.dbSize() + SpaceCost.of(put("a"));
+    long sizeAfter = SpaceCost.of(put("a"));
     assertThat(enforcer(sizeAfter - 1, false).refusal(put("a"))).contains(KvError.NO_SPACE);
   }
 
   @Test
   void admittedPutsCountUntilTheNextMeasurement() {
     long cost = SpaceCost.of(put("a"));
-    QuotaEnforcer enforcer = enforcer(state.dbSize() + 2 * cost + 1, false);
+    QuotaEnforcer enforcer = enforcer(2 * cost + 1, false);
     assertThat(enforcer.refusal(put("a"))).isEmpty();
     assertThat(enforcer.refusal(put("a"))).isEmpty();
     assertThat(enforcer.refusal(put("a"))).contains(KvError.NO_SPACE);
@@ -105,7 +100,7 @@ class QuotaEnforcerTest {
     while (state.compactStep()) {
       assertThat(noSpaceRaised()).isFalse();
     }
-    state.reclaimSpace();
+
     assertThat(enforcer.refusal(put("at once"))).isEmpty();
   }
 
@@ -153,7 +148,7 @@ class QuotaEnforcerTest {
     while (state.compactStep()) {
       assertThat(noSpaceRaised()).isTrue();
     }
-    state.reclaimSpace();
+
     enforcer.measure();
     assertThat(noSpaceRaised()).isFalse();
     done(put("again"));
@@ -162,10 +157,10 @@ class QuotaEnforcerTest {
   @Test
   void alarmStaysWhileTheStoreIsJustBelowTheQuota() {
     QuotaEnforcer enforcer = fill(50_000);
-    QuotaEnforcer barely = enforcer(state.dbSize() * 10 / 9 - 10, false);
+    QuotaEnforcer barely = enforcer(state.space().liveBytes() * 10 / 9 - 10, false);
     barely.measure();
     assertThat(noSpaceRaised()).isTrue();
-    enforcer(state.dbSize() * 10 / 9 + 20, false).measure();
+    enforcer(state.space().liveBytes() * 10 / 9 + 20, false).measure();
     assertThat(noSpaceRaised()).isFalse();
     enforcer.measure();
   }
@@ -196,58 +191,29 @@ class QuotaEnforcerTest {
             alarm -> assertThat(alarm.raisedBy()).isEqualTo(Alarm.RaisedBy.OPERATOR));
   }
 
-  /** A disk with a reserve of 1,000,000 bytes. */
-  private static final class Disk implements FreeDiskSpace {
-    long usable = Long.MAX_VALUE;
-
-    @Override
-    public long usableBytes() {
-      return usable;
-    }
-
-    @Override
-    public long reserveBytes() {
-      return 1_000_000;
-    }
-  }
-
   @Test
-  void fullDiskRaisesTheAlarmUntilSpaceIsFree() {
-    QuotaEnforcer enforcer = enforcer(0, false);
-    admitted = admittedBy(enforcer);
-    done(put("a"));
-
-    disk.usable = 1_000_000;
-    enforcer.measure();
-
-    assertThat(noSpaceRaised()).isTrue();
-    assertThatThrownBy(() -> admitted.propose(put("b")).join())
-        .isInstanceOf(CompletionException.class)
-        .cause()
-        .isInstanceOf(KvException.class)
-        .hasMessageContaining("database space exceeded");
-    try (ReadView view = state.view()) {
-      assertThat(view.currentRevision()).isEqualTo(2);
+  void memberThatHasYetToRemoveCompactedHistoryRaisesNoAlarm() {
+    for (int i = 0; i < 20; i++) {
+      done(put("a"));
     }
-    done(delete());
-
-    disk.usable = 1_200_000;
-    enforcer.measure();
-    assertThat(noSpaceRaised()).as("the next put would raise the alarm again").isTrue();
-
-    disk.usable = 2_000_000;
-    enforcer.measure();
+    done(compact());
+    QuotaEnforcer slow = enforcer(10_000, false);
+    slow.measure();
+    assertThat(slow.refusal(put("a"))).contains(KvError.NO_SPACE);
     assertThat(noSpaceRaised()).isFalse();
-    done(put("c"));
   }
 
   @Test
-  void admittedPutsCountAgainstTheFreeDiskSpace() {
-    disk.usable = 1_000_000 + 9 * SpaceCost.of(put("a"));
-    QuotaEnforcer enforcer = enforcer(0, false);
+  void needlessAlarmOfAFailedMemberIsDisarmed() {
+    done(
+        KvCommand.newBuilder()
+            .setSpaceReport(SpaceReport.newBuilder().setMemberId(8).setFull(true)));
+    QuotaEnforcer enforcer = enforcer(10_000, false);
+    for (int i = 0; i < QuotaEnforcer.PATIENCE; i++) {
+      assertThat(enforcer.refusal(put("a"))).contains(KvError.NO_SPACE);
+      enforcer.measure();
+    }
     assertThat(enforcer.refusal(put("a"))).isEmpty();
-    assertThat(enforcer.refusal(put("a"))).isEmpty();
-    assertThat(enforcer.refusal(put("a"))).contains(KvError.NO_SPACE);
   }
 
   /** Overwrites a key until its history fills the store. */
@@ -262,17 +228,12 @@ class QuotaEnforcerTest {
   }
 
   private QuotaEnforcer enforcer(long quotaBytes, boolean manualDisarm) {
-    QuotaEnforcer enforcer =
-        new QuotaEnforcer(
-            runtime,
-            state,
-            router,
-            SELF,
-            QuotaConfig.of(quotaBytes, manualDisarm),
-            disk,
-            new PrefixTraffic(List.of()));
-    enforcers.add(enforcer);
-    return enforcer;
+    return new QuotaEnforcer(
+        state,
+        router,
+        SELF,
+        new QuotaConfig(quotaBytes, manualDisarm),
+        new PrefixTraffic(List.of()));
   }
 
   private boolean noSpaceRaised() {

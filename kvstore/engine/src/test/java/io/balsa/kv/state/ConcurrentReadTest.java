@@ -66,7 +66,7 @@ class ConcurrentReadTest {
         assertThat(reads.get(1, TimeUnit.MINUTES)).isPositive();
       }
       assertThatThrownBy(machine::view).isInstanceOf(NodeStoppedException.class);
-      assertThatThrownBy(machine::dbSize).isInstanceOf(NodeStoppedException.class);
+      assertThatThrownBy(machine.space()::fileBytes).isInstanceOf(NodeStoppedException.class);
     } finally {
       readers.shutdownNow();
     }

@@ -61,7 +61,7 @@ final class HistoryRemovalTest {
     while (machine.compactStep()) {
       assertThat(machine.compactionDone(WRITES + 1)).isNotDone();
     }
-    machine.reclaimSpace(); // Publishes a new snapshot.
+    machine.space().reclaimAll(); // Publishes a new snapshot.
     return machine.hashOfRows();
   }
 
@@ -132,7 +132,7 @@ final class HistoryRemovalTest {
         List<Entry> puts = largePuts(machine.lastApplied().index() + 1, random);
         assertThat(machine.applyAll(puts, puts.get(puts.size() - 1).id())).hasSameSizeAs(puts);
         smallestLateSize =
-            round < 12 ? Long.MAX_VALUE : Math.min(smallestLateSize, machine.dbSize());
+            round < 12 ? Long.MAX_VALUE : Math.min(smallestLateSize, machine.space().fileBytes());
         KvCommand.Builder compaction = KvCommand.newBuilder();
         compaction.getCompactionBuilder().setRevision(machine.events().currentRevision());
         EntryId id = new EntryId(1, machine.lastApplied().index() + 1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.PutRequest;
@@ -39,8 +40,8 @@ class ReclaimTest {
           machine,
           KvCommand.newBuilder()
               .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO)));
-      machine.reclaimSpace();
-      assertThat(machine.dbSize())
+      machine.space().reclaimAll();
+      assertThat(machine.space().fileBytes())
           .as("the history still contains the deleted values")
           .isGreaterThan(2_000_000);
       apply(
@@ -49,9 +50,36 @@ class ReclaimTest {
               .setCompaction(
                   CompactionRequest.newBuilder().setRevision(machine.events().currentRevision())));
       assertThat(machine.compactStep()).as("more history to remove after one step").isFalse();
-      machine.reclaimSpace();
-      assertThat(machine.dbSize()).isLessThan(200_000);
+      machine.space().reclaimAll();
+      assertThat(machine.space().fileBytes()).isLessThan(200_000);
       assertThat(machine.hashKv(0).hashRevision()).isEqualTo(202);
+    }
+  }
+
+  @Test
+  void removedHistoryIsDeadAtOnceAndReclaimedAfterARestart() {
+    try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
+      fill(machine);
+      var unused = machine.flush();
+      assertThat(machine.space().liveBytes()).isBetween(2_000_000L, 2_020_000L);
+      apply(
+          machine,
+          KvCommand.newBuilder()
+              .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO)));
+      apply(
+          machine,
+          KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(202)));
+      assertThat(machine.compactStep()).isFalse();
+    }
+    try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
+      StateSpace space = machine.space();
+      space.reclaimExcess(new DiskPlan(1 << 30, Long.MAX_VALUE), false);
+      assertThat(space.liveBytes()).isLessThan(20_000);
+      assertThat(space.totalBytes()).as("negligible for this quota").isGreaterThan(2_000_000);
+
+      space.reclaimExcess(new DiskPlan(4 << 20, Long.MAX_VALUE), false);
+      assertThat(space.totalBytes()).isLessThan(20_000);
+      assertThat(space.fileBytes()).isLessThan(200_000);
     }
   }
 
@@ -67,7 +95,7 @@ class ReclaimTest {
               () -> {
                 while (!enough.get()) {
                   runs.incrementAndGet();
-                  machine.reclaimSpace();
+                  machine.space().reclaimAll();
                   runs.incrementAndGet();
                 }
               });
@@ -95,7 +123,7 @@ class ReclaimTest {
   void reclaimFailsAfterClose() {
     KvStateMachine machine = KvStateMachine.open(dir, CONFIG);
     machine.close();
-    assertThatThrownBy(machine::reclaimSpace).isInstanceOf(NodeStoppedException.class);
+    assertThatThrownBy(machine.space()::reclaimAll).isInstanceOf(NodeStoppedException.class);
   }
 
   private static void fill(KvStateMachine machine) {

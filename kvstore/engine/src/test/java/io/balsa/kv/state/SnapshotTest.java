@@ -280,7 +280,7 @@ class SnapshotTest {
       assertThatThrownBy(() -> KvStateMachine.open(dir, CONFIG))
           .isInstanceOf(StorageException.class)
           .hasMessageContaining("is locked");
-      assertThat(first.dbSize()).isPositive();
+      assertThat(first.space().fileBytes()).isPositive();
     }
   }
 

@@ -40,7 +40,8 @@ final class StateBenchmark {
       for (int round = 0; round < 3; round++) {
         reads(machine, keys);
       }
-      System.out.printf("size: %,d B, live %,d B%n", machine.dbSize(), machine.dbSizeInUse());
+      System.out.printf(
+          "size: %,d B, live %,d B%n", machine.space().fileBytes(), machine.space().liveBytes());
       time("hashKv", 1, n -> System.out.println(machine.hashKv(0)));
       long revision = machine.events().currentRevision();
       time("compaction", keys / 4, n -> compact(machine, revision));

@@ -88,7 +88,7 @@ final class SteppedWriteTest {
         KvStateMachine reference = KvStateMachine.on(new HeapStore(), ONE_STEP)) {
       store.beforeWrite =
           writes -> {
-            machine.reclaimSpace(); // Tries to publish a newer snapshot.
+            machine.space().reclaimAll(); // Tries to publish a newer snapshot.
             log.applyAllThrough(reference, 1, machine.lastApplied().index());
             assertThat(allKeys(machine)).isEqualTo(allKeys(reference));
           };

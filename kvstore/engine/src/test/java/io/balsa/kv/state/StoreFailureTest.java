@@ -10,6 +10,7 @@ import io.balsa.kv.state.history.CompactionConfig;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.RowRange;
 import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
@@ -165,8 +166,8 @@ final class StoreFailureTest {
     }
 
     @Override
-    public void reclaim() {
-      rows.reclaim();
+    public void reclaim(List<RowRange> ranges) {
+      rows.reclaim(ranges);
     }
 
     @Override
@@ -195,8 +196,8 @@ final class StoreFailureTest {
     }
 
     @Override
-    public long liveBytes() {
-      return rows.liveBytes();
+    public long appendOnlyBytes() {
+      return rows.appendOnlyBytes();
     }
 
     @Override

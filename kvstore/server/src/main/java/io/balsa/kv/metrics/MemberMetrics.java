@@ -224,11 +224,22 @@ public final class MemberMetrics {
 
   private void addStore(KvStateMachine state, long quotaBytes) {
     addCaches(state);
-    gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the store on the disk.", state::dbSize);
+    gauge(
+        "balsa_state_file_bytes",
+        "Size of the state's files and memtables.",
+        state.space()::fileBytes);
+    gauge(
+        "balsa_disk_headroom_bytes",
+        "Free disk space above the member's reserve.",
+        engine.disk()::headroomBytes);
+    gauge(
+        "etcd_mvcc_db_total_size_in_bytes",
+        "Uncompressed size of the keys and their history, including removed history that is still in the files.",
+        state.space()::totalBytes);
     gauge(
         "etcd_mvcc_db_total_size_in_use_in_bytes",
-        "Size of the store on the disk without superseded data.",
-        state::dbSizeInUse);
+        "Uncompressed size of the keys and their history, which the quota limits.",
+        state.space()::liveBytes);
     gauge(
         "etcd_server_quota_backend_bytes",
         "Size of the store at which writes are rejected.",

@@ -209,7 +209,7 @@ public final class LocalMember {
             environment.replica(Replica.of(node)),
             peers,
             memory,
-            environment.freeSpace(directory),
+            List.of(environment.volume(directory.state()), environment.volume(directory.log())),
             new PrefixTraffic(config.metrics().prefixes()),
             config.consistency().pause(),
             frontend.measurePeers(self.member(), peers.transport()),

@@ -1,10 +1,9 @@
 package io.balsa.kv.server;
 
-import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.server.config.ServerConfig;
-import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.state.KvStateConfig;
@@ -55,8 +54,9 @@ public interface MemberEnvironment {
     return Disk.ofSystem();
   }
 
-  default FreeDiskSpace freeSpace(DataDirectory directory) {
-    return FreeDiskSpace.of(directory.state(), directory.log());
+  /** Returns the file system of an existing directory. */
+  default Volume volume(Path dir) {
+    return Volume.of(dir);
   }
 
   default PeerPort peerPort(ServerConfig config) {

@@ -118,7 +118,8 @@ final class MaintenanceTest {
       compact(member, member.kv().range(rangeRequest("a")).getHeader().getRevision());
       await(() -> alarm(member, AlarmAction.GET, 0, AlarmType.NOSPACE).isEmpty());
       member.put("again", "1");
-      assertThat(status(member).getDbSize()).isLessThan(3_600_000);
+      assertThat(status(member).getDbSizeInUse()).isLessThan(400_000);
+      await(() -> status(member).getDbSize() < 1_400_000);
     }
   }
 

@@ -1,8 +1,8 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Entry;
-import java.util.Deque;
 import java.util.ArrayDeque;
+import java.util.Deque;
 
 /**
  * The size of a log's applied entries, which is exact at a few marks. The core's estimates aren't enough for a limit, because they are

@@ -213,11 +213,11 @@ final class GroupApplier<R> {
   }
 
   LogCompaction compaction() {
-return compaction;
-}
+    return compaction;
+  }
 
-ApplicationLogReader logReader() {
-return logReader;
+  ApplicationLogReader logReader() {
+    return logReader;
   }
 
   ApplicationLogReader committedLogReader() {

@@ -265,7 +265,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   }
 
   private boolean isLogBacklogFull() {
-    return context.host().memory().isLogBacklogFull() || core.unappliedBytes() > applier.compaction().bytesMax();
+    return context.host().memory().isLogBacklogFull()
+        || core.unappliedBytes() > applier.compaction().bytesMax();
   }
 
   void receive(NodeId from, Message message, long now) {

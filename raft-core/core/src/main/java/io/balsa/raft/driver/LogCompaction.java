@@ -28,9 +28,9 @@ final class LogCompaction {
   private static final Logger log = LoggerFactory.getLogger(LogCompaction.class);
 
   /** The precision with which the log is cut, as a part of its limit. */
-private static final int MARKS = 64;
+  private static final int MARKS = 64;
 
-private final GroupId group;
+  private final GroupId group;
   private final StateMachine<?> stateMachine;
   private final GroupSnapshots snapshots;
   private final HostContext host;
@@ -59,7 +59,8 @@ private final GroupId group;
   /** Accessed only on the apply thread. */
   private AppliedBytes applied;
 
-  // The last entries that the next compaction removes for bytesMax: normally, and while a follower recovers.
+  // The last entries that the next compaction removes for bytesMax: normally, and while a follower
+  // recovers.
   private volatile long excessThrough;
   private volatile long requiredThrough;
 
@@ -94,7 +95,9 @@ private final GroupId group;
   }
 
   boolean isDue(long appliedIndex) {
-    return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries() || recentBytes > bytesMax / 4 || applied.bytes() > bytesMax;
+    return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries()
+        || recentBytes > bytesMax / 4
+        || applied.bytes() > bytesMax;
   }
 
   /** Returns the application's requests, which the next snapshot or flush serves. Thread-safe. */
@@ -111,7 +114,7 @@ private final GroupId group;
   /** Called after a snapshot from the leader has replaced the state. */
   void onInstalled(long index) {
     lastSnapshotIndex = index;
-applied = new AppliedBytes(index, index, 0);
+    applied = new AppliedBytes(index, index, 0);
   }
 
   /** Makes the state durable, unless a snapshot or flush is running. {@code meta} describes the last applied entry. */
@@ -132,9 +135,9 @@ applied = new AppliedBytes(index, index, 0);
   private void onStarted(SnapshotMeta meta) {
     lastSnapshotIndex = meta.index();
     requests.onStarted();
-long quarter = bytesMax / 4;
-requiredThrough = applied.trimTo(3 * quarter);
-excessThrough = applied.indexKeeping(2 * quarter);
+    long quarter = bytesMax / 4;
+    requiredThrough = applied.trimTo(3 * quarter);
+    excessThrough = applied.indexKeeping(2 * quarter);
     if (recentEntries > 0) {
       entriesInKeepBytes = host.config().keepBytes() / (recentBytes / recentEntries);
       recentEntries = 0;

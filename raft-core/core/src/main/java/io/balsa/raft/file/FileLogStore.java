@@ -70,11 +70,11 @@ public final class FileLogStore implements LogStore {
   }
 
   @Override
-public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
-return log.sizeBytes(group, fromIndex, toIndex);
-}
+  public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
+    return log.sizeBytes(group, fromIndex, toIndex);
+  }
 
-@Override
+  @Override
   public List<Entry> read(GroupId group, long fromIndex, long toIndex, long bytesMax) {
     return log.read(group, fromIndex, toIndex, bytesMax);
   }

@@ -51,7 +51,7 @@ public final class RaftConfig {
   private final long snapshotEveryEntries;
   private final long keepEntries;
   private final long keepBytes;
-private final long logBytesMax;
+  private final long logBytesMax;
   private final int snapshotChunkBytes;
   private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
@@ -77,7 +77,7 @@ private final long logBytesMax;
     snapshotEveryEntries = builder.snapshotEveryEntries;
     keepEntries = builder.keepEntries;
     keepBytes = builder.keepBytes;
-logBytesMax = builder.logBytesMax;
+    logBytesMax = builder.logBytesMax;
     snapshotChunkBytes = builder.snapshotChunkBytes;
     inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
@@ -168,10 +168,10 @@ logBytesMax = builder.logBytesMax;
   }
 
   public long logBytesMax() {
-return logBytesMax;
-}
+    return logBytesMax;
+  }
 
-public int snapshotChunkBytes() {
+  public int snapshotChunkBytes() {
     return snapshotChunkBytes;
   }
 
@@ -214,7 +214,8 @@ public int snapshotChunkBytes() {
         .add("unappliedEntriesMax=" + unappliedEntriesMax)
         .add("snapshotEveryEntries=" + snapshotEveryEntries)
         .add("keepEntries=" + keepEntries)
-        .add("keepBytes=" + keepBytes).add("logBytesMax=" + logBytesMax)
+        .add("keepBytes=" + keepBytes)
+        .add("logBytesMax=" + logBytesMax)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
         .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
@@ -246,7 +247,7 @@ public int snapshotChunkBytes() {
     private long snapshotEveryEntries = 10_000;
     private long keepEntries = 5_000;
     private long keepBytes;
-private long logBytesMax = 2048L * MIB;
+    private long logBytesMax = 2048L * MIB;
     private int snapshotChunkBytes = 256 * KIB;
     private int inflightChunksMax = 6;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
@@ -474,7 +475,7 @@ private long logBytesMax = 2048L * MIB;
           !quiesceAfter.isNegative(), "quiesceAfter must not be negative, but was " + quiesceAfter);
       positive(snapshotEveryEntries, "snapshotEveryEntries");
       positive(logBytesMax, "logBytesMax");
-positive(snapshotChunkBytes, "snapshotChunkBytes");
+      positive(snapshotChunkBytes, "snapshotChunkBytes");
       require(
           snapshotBytesPerSecond / 1e3 * electionTimeout.toMillis() >= snapshotChunkBytes,
           "snapshotBytesPerSecond ("

@@ -102,7 +102,8 @@ public sealed interface Input {
    * {@code appliedThrough}. If a recovering follower still needs these entries, the core compacts only up to
    * {@code requiredThrough}, which the limit of the log's size demands, and defers the rest.
    */
-  record SnapshotTaken(long appliedThrough, long compactThrough, long requiredThrough) implements Input {
+  record SnapshotTaken(long appliedThrough, long compactThrough, long requiredThrough)
+      implements Input {
     public SnapshotTaken(long appliedThrough, long compactThrough) {
       this(appliedThrough, compactThrough, 0);
     }

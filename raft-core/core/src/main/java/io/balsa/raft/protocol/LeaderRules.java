@@ -28,8 +28,6 @@ final class LeaderRules {
   /** The number of election timeouts after which log compaction no longer waits for a silent follower. */
   private static final int SILENT_TIMEOUTS_MAX = 10;
 
-  
-
   private final CoreState state;
   private final RoleTransitions roles;
   private final Quiescence quiescence;
@@ -330,10 +328,8 @@ final class LeaderRules {
    */
   boolean mustRetainLog(LeaderState leader) {
     long silenceMax = SILENT_TIMEOUTS_MAX * state.config.electionTimeoutNanos();
-    return
-        leader.progress.values().stream()
-            .anyMatch(p -> p.isRecovering() && state.now - p.lastContactAt() < silenceMax);
-    
+    return leader.progress.values().stream()
+        .anyMatch(p -> p.isRecovering() && state.now - p.lastContactAt() < silenceMax);
   }
 
   /**

@@ -414,7 +414,7 @@ public final class RaftCore {
           input.compactThrough(),
           input.appliedThrough());
       state.compactableThrough = Math.max(state.compactableThrough, input.compactThrough());
-state.compactThrough(Math.min(input.requiredThrough(), input.compactThrough()));
+      state.compactThrough(Math.min(input.requiredThrough(), input.compactThrough()));
       return null;
     }
 

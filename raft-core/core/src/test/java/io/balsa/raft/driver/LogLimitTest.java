@@ -1,9 +1,10 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.RaftConfig;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.NodeStatus;
 import io.balsa.raft.driver.TestCluster.Member;
+import io.balsa.raft.model.RaftConfig;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Timeout;
 final class LogLimitTest {
   private static final String COMMAND = "x".repeat(10_000);
   private static final int COMMANDS_MAX = 40;
-  private static final RaftConfig CONFIG = TestCluster.config().logBytesMax(COMMANDS_MAX * 10_000L).build();
+  private static final RaftConfig CONFIG =
+      TestCluster.config().logBytesMax(COMMANDS_MAX * 10_000L).build();
 
   private static long entries(Member member) {
     NodeStatus status = member.node.status();

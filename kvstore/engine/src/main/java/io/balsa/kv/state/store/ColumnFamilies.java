@@ -12,7 +12,6 @@ import org.rocksdb.ColumnFamilyHandle;
 final class ColumnFamilies {
   private static final int TABLES = 256;
 
-  private final List<ColumnFamilyHandle> handles;
   private final ColumnFamilyHandle general;
   private final ColumnFamilyHandle appendOnly;
 
@@ -24,7 +23,7 @@ final class ColumnFamilies {
 
   ColumnFamilies(
       ColumnFamilyHandle general, ColumnFamilyHandle appendOnly, RocksSettings settings) {
-    this.handles = List.of(general, appendOnly);
+
     this.general = general;
     this.appendOnly = appendOnly;
     Arrays.fill(byTable, general);
@@ -53,10 +52,6 @@ final class ColumnFamilies {
 
   ColumnFamilyHandle appendOnly() {
     return appendOnly;
-  }
-
-  List<ColumnFamilyHandle> handles() {
-    return handles;
   }
 
   /** Divides a non-empty range into parts, in key order, so that each part is within one column family. */

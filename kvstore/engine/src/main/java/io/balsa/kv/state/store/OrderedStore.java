@@ -3,6 +3,7 @@ package io.balsa.kv.state.store;
 import io.balsa.raft.spi.Snapshot;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -43,14 +44,19 @@ public interface OrderedStore extends AutoCloseable {
    */
   void restore(DataInputStream snapshot, RestoreValidator validator) throws IOException;
 
-  /** Frees the disk space of deleted rows that no open snapshot needs. Blocks, while reads and writes continue. */
-  void reclaim();
+  /** Frees the disk space of the deleted rows in these ranges that no open snapshot needs. Blocks, while reads and writes continue. */
+  void reclaim(List<RowRange> ranges);
 
-  /** The size of the store in bytes; never 0. */
+  /** Returns the ranges whose tombstones cost more than a {@link #reclaim}, which the caller should then start. May block. */
+  default List<RowRange> takeTombstoneRanges() {
+    return List.of();
+  }
+
+  /** The size of the files and memtables in bytes; never 0. */
   long sizeBytes();
 
-  /** An estimate of the size without reclaimable space, in bytes; never 0. */
-  long liveBytes();
+  /** The uncompressed size of the append-only table's values, including deleted ones that aren't reclaimed yet. May block. */
+  long appendOnlyBytes();
 
   /** The memory that cached parts of files occupy, in bytes. */
   long cacheBytes();

@@ -16,6 +16,10 @@ final class RocksCursor implements StoreCursor {
   private final Slice upper;
   private final ReadOptions options;
   private final RocksIterator rows;
+
+  private final Thread opener = Thread.currentThread();
+  private final long skippedBefore;
+  private long steps;
   private boolean started;
   private boolean closed;
 
@@ -35,12 +39,14 @@ final class RocksCursor implements StoreCursor {
             .setFillCache(fillsCache)
             .setIterateLowerBound(lower)
             .setIterateUpperBound(upper);
+    this.skippedBefore = skippedByThread();
     this.rows = snapshot.database().db().newIterator(range.column(), options);
   }
 
   @Override
   public boolean next() {
     ensureOpen();
+    steps++;
     boolean up = direction == Direction.UP;
     if (!started) {
       started = true;
@@ -87,6 +93,11 @@ final class RocksCursor implements StoreCursor {
     return valueBytes < bytesMax ? Arrays.copyOf(start, valueBytes) : start;
   }
 
+  /** Returns the number of tombstones that all cursors of this thread have stepped over. */
+  private long skippedByThread() {
+    return snapshot.database().db().getPerfContext().getInternalDeleteSkippedCount();
+  }
+
   private void ensureOpen() {
     if (closed) {
       throw new IllegalStateException("the cursor is closed");
@@ -99,6 +110,9 @@ final class RocksCursor implements StoreCursor {
       return;
     }
     closed = true;
+    if (Thread.currentThread() == opener) {
+      snapshot.database().garbage().onScanned(range, steps, skippedByThread() - skippedBefore);
+    }
     rows.close();
     options.close();
     lower.close();

@@ -49,6 +49,7 @@ final class RocksDatabase extends Database {
   private final CompletableFuture<Void> damaged;
   private final Cache cache;
   private final ColumnFamilies columns;
+  private final RocksGarbage garbage;
   private final BaseLevel baseLevel = new BaseLevel();
 
   // The following fields are guarded by `this`.
@@ -88,6 +89,7 @@ final class RocksDatabase extends Database {
     this.damaged = damaged;
     this.cache = cache;
     this.columns = new ColumnFamilies(column(0), column(1), settings);
+    this.garbage = new RocksGarbage(db(), columns);
   }
 
   private static List<ColumnFamilyDescriptor> families(long memtableBytes, Cache cache) {
@@ -110,6 +112,11 @@ final class RocksDatabase extends Database {
   /** The column families. The caller must hold a reference. */
   ColumnFamilies columns() {
     return columns;
+  }
+
+  /** The caller must hold a reference. */
+  RocksGarbage garbage() {
+    return garbage;
   }
 
   void write(StoreWrites writes) {
@@ -138,8 +145,8 @@ final class RocksDatabase extends Database {
     baseLevel.adjust(db(), columns.general());
   }
 
-  /** Rewrites all files to drop deleted rows. Blocks, and throws {@link NodeStoppedException} if cancelled. */
-  void reclaim() {
+  /** Rewrites the files of the ranges to drop deleted rows. Blocks, and throws {@link NodeStoppedException} if cancelled. */
+  void reclaim(List<RowRange> ranges) {
     flush();
     try (CompactRangeOptions compactOptions =
         new CompactRangeOptions()
@@ -147,8 +154,10 @@ final class RocksDatabase extends Database {
             .setExclusiveManualCompaction(false)) {
       register(compactOptions);
       try {
-        for (ColumnFamilyHandle column : columns.handles()) {
-          db().compactRange(column, null, null, compactOptions);
+        for (RowRange range : ranges) {
+          for (ColumnFamilies.ColumnRange part : columns.split(range.fromKey(), range.toKey())) {
+            db().compactRange(part.column(), part.fromKey(), part.toKey(), compactOptions);
+          }
         }
       } finally {
         unregister(compactOptions);

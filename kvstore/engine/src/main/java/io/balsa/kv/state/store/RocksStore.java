@@ -6,6 +6,7 @@ import io.balsa.raft.storage.rocksdb.database.ActiveDatabase;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -70,8 +71,13 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
-  public void reclaim() {
-    database.run(RocksDatabase::reclaim);
+  public void reclaim(List<RowRange> ranges) {
+    database.run(active -> active.reclaim(ranges));
+  }
+
+  @Override
+  public List<RowRange> takeTombstoneRanges() {
+    return database.call(active -> active.garbage().takeTombstoneRanges());
   }
 
   @Override
@@ -103,7 +109,12 @@ public final class RocksStore implements OrderedStore {
 
   @Override
   public long sizeBytes() {
-    return withMemtables("rocksdb.total-sst-files-size");
+    return database.call(
+        active ->
+            Math.max(
+                1,
+                active.property("rocksdb.cur-size-all-mem-tables")
+                    + active.property("rocksdb.total-sst-files-size")));
   }
 
   @Override
@@ -112,24 +123,8 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
-  public long liveBytes() {
-    return withMemtables("rocksdb.estimate-live-data-size");
-  }
-
-  /** Adds the memtables to a size of the files. A flush between the two readings would hide rows, so it causes a retry. */
-  private long withMemtables(String filesProperty) {
-    RocksDatabase active = database.retain();
-    try {
-      while (true) {
-        long files = active.property(filesProperty);
-        long memtables = active.property("rocksdb.cur-size-all-mem-tables");
-        if (files == active.property(filesProperty)) {
-          return Math.max(1, files + memtables);
-        }
-      }
-    } finally {
-      active.release();
-    }
+  public long appendOnlyBytes() {
+    return database.call(active -> active.garbage().appendOnlyBytes());
   }
 
   @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,7 +24,7 @@ final class BlockCacheTest {
           writes.put(key(table, row), new byte[VALUE_BYTES]);
         }
         store.write(writes);
-        store.reclaim();
+        store.reclaim(List.of(RowRange.ALL));
         try (StoreSnapshot rows = store.snapshot()) {
           for (int row = 0; row < ROWS; row++) {
             assertThat(rows.get(key(table, row))).hasSize(VALUE_BYTES);

@@ -77,6 +77,9 @@ public final class HeapStore implements OrderedStore {
   /** The size of the overwritten and deleted rows since the last {@link #reclaim}. */
   private long garbageBytes;
 
+  /** The values in the table L, and those that it has lost since it was counted; -1 if it must be counted. */
+  private long historyBytes = -1;
+
   /** Creates an empty store without a file. */
   public HeapStore() {
     this(PersistentTree.EMPTY, flushed -> {}, Faults.NONE);
@@ -125,6 +128,9 @@ public final class HeapStore implements OrderedStore {
           StoreWrites.isDeletion(value)
               ? after.remove(row.getKey())
               : after.put(row.getKey(), value);
+      if (historyBytes >= 0 && row.getKey().length > 0 && row.getKey()[0] == 'L') {
+        historyBytes += value.length;
+      }
       garbageBytes += row.getKey().length + value.length;
     }
     garbageBytes -= after.bytes() - before.bytes();
@@ -189,23 +195,35 @@ public final class HeapStore implements OrderedStore {
       save(apply(validator.validate(received), incoming));
     }
     garbageBytes = 0;
+    historyBytes = -1;
   }
 
   @Override
-  public synchronized void reclaim() {
+  public synchronized void reclaim(List<RowRange> ranges) {
     flush();
     garbageBytes = 0;
+    historyBytes = -1;
   }
 
   @Override
   public synchronized long sizeBytes() {
-    return liveBytes() + garbageBytes;
+    ensureOpen();
+    return Math.max(1, rows.bytes()) + garbageBytes;
   }
 
   @Override
-  public long liveBytes() {
+  public synchronized long appendOnlyBytes() {
     ensureOpen();
-    return Math.max(1, rows.bytes());
+    if (historyBytes < 0) {
+      historyBytes = 0;
+      try (StoreCursor history =
+          rows.cursor(new byte[] {'L'}, new byte[] {'M'}, OrderedReader.Direction.UP)) {
+        while (history.next()) {
+          historyBytes += history.value().length;
+        }
+      }
+    }
+    return historyBytes;
   }
 
   @Override

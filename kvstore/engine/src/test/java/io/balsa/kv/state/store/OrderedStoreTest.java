@@ -119,7 +119,7 @@ class OrderedStoreTest {
       writes.delete(key);
       store.write(writes);
       assertThat(store.sizeBytes()).isGreaterThan(value.length);
-      store.reclaim();
+      store.reclaim(List.of(RowRange.ALL));
       assertThat(store.sizeBytes()).isPositive().isLessThan(value.length);
     }
   }

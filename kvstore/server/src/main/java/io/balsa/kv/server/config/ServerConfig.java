@@ -11,6 +11,7 @@ import io.balsa.kv.members.ClusterService;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.metrics.SlowLimits;
+import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.MemoryPlan.Part;
 import io.balsa.kv.model.UsageException;
@@ -286,7 +287,7 @@ public record ServerConfig(
 
   @Override
   public QuotaConfig quota() {
-    return QuotaConfig.of(quotaBytes, manualDisarm);
+    return new QuotaConfig(quotaBytes, manualDisarm);
   }
 
   @Override
@@ -425,6 +426,7 @@ public record ServerConfig(
               .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
               .snapshotEveryEntries(flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE))
               .keepEntries(kept)
+              .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
               .keepBytes(kept < RaftConfig.DEFAULT.keepEntries() ? 0 : memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
               .bootstrapQuorum(bootstrapQuorum(flags))

@@ -11,6 +11,7 @@ import io.balsa.kv.simulator.member.SimMember;
 import io.balsa.kv.simulator.run.SimCluster;
 import io.balsa.kv.simulator.run.StoreRun;
 import io.balsa.kv.simulator.run.Workload;
+import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.HistoryPosition;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.OrderedReader.Direction;
@@ -50,6 +51,34 @@ public final class CompactionOracle implements Workload, CallOracle {
     return cluster.running().stream()
         .flatMap(member -> leftover(member, cluster.history().compacted()).stream())
         .findFirst();
+  }
+
+  /** Each member's count of its live bytes equals the size of its rows. */
+  @Override
+  public void check() {
+    Tables.Span log = Tables.log(0, 0, Long.MAX_VALUE - 1);
+    for (SimMember member : cluster.running()) {
+      if (member.engine().isEmpty()
+          || cluster.id(member).map(cluster.ledger()::isImpaired).orElse(true)) {
+        continue;
+      }
+      KvStateMachine state = member.engine().orElseThrow().context().state();
+      long bytes = 0;
+      try (StoreSnapshot rows = state.retain().snapshot();
+          StoreCursor events = rows.cursor(log.fromKey(), log.toKey(), Direction.UP)) {
+        while (events.next()) {
+          bytes += events.value().length;
+        }
+      }
+      long counted = state.space().liveBytes();
+      run.check(
+          counted == Math.max(1, bytes),
+          "LiveBytes",
+          "%s counts %d bytes, but has %d",
+          member,
+          counted,
+          bytes);
+    }
   }
 
   /** Describes a row that no read at this revision or later needs. */

@@ -78,7 +78,7 @@ final class RocksRestore {
           new SnapshotMeta(new EntryId(1, 1), SnapshotMeta.NONE.membership()),
           new DataInputStream(new ByteArrayInputStream(stream.toByteArray())));
       while (follower.compactStep()) {}
-      follower.reclaimSpace();
+      follower.space().reclaimAll();
       expected.check(follower, 0);
     }
   }

@@ -1,11 +1,10 @@
 package io.balsa.kv.simulator.member;
 
-import io.balsa.kv.maintenance.FreeDiskSpace;
+import io.balsa.kv.maintenance.Volume;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.server.MemberEnvironment;
 import io.balsa.kv.server.config.ServerConfig;
 import io.balsa.kv.server.config.Tuning;
-import io.balsa.kv.server.directory.DataDirectory;
 import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.store.HeapStore;
@@ -25,7 +24,6 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   /** Marks a state with a damaged block that no read has found yet. It is copied and deleted with the state. */
   static final Path BAD_BLOCK = SimMember.STATE_DIR.resolve("bad-block");
 
-  private static final long RESERVE_BYTES = 64 << 10;
   private static final int READS_PER_BAD_BLOCK = 30;
 
   private final SimMember member;
@@ -71,16 +69,16 @@ final class SimEnvironment implements MemberEnvironment, HeapStore.Faults {
   }
 
   @Override
-  public FreeDiskSpace freeSpace(DataDirectory directory) {
-    return new FreeDiskSpace() {
+  public Volume volume(Path dir) {
+    return new Volume() {
       @Override
       public long usableBytes() {
         return member.freeBytes();
       }
 
       @Override
-      public long reserveBytes() {
-        return RESERVE_BYTES;
+      public long totalBytes() {
+        return limits.choose("volume", 1L << 40, 512 << 10, 8 << 20);
       }
     };
   }

@@ -186,7 +186,7 @@ public final class SpaceWorkload implements Workload {
     }
   }
 
-  /** The first put may raise the alarm, which makes the member reclaim its space. */
+  /** The member may have yet to remove the history, or to learn that the disks have room. */
   private void awaitPut() {
     PutRequest put = put();
     for (int refusals = 1; !run.served(client, Rpc.PUT, put, KvError.NO_SPACE).isOk(); refusals++) {

@@ -1,6 +1,5 @@
 package io.balsa.raft.file.log;
 
-import java.util.stream.LongStream;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 
 /** An in-memory index of one group's log: metadata and entry locations. {@link SegmentedLog} synchronizes access. */
 final class GroupIndex {
@@ -99,7 +99,9 @@ final class GroupIndex {
   }
 
   long sizeBytes(long fromIndex, long toIndex) {
-    return LongStream.range(fromIndex, toIndex).map(index -> sizes.get((int) (index - firstIndex()))).sum();
+    return LongStream.range(fromIndex, toIndex)
+        .map(index -> sizes.get((int) (index - firstIndex())))
+        .sum();
   }
 
   void open(long newIncarnation) {

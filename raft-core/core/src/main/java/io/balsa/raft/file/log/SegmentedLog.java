@@ -253,16 +253,16 @@ public final class SegmentedLog implements LogStore {
   }
 
   @Override
-public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
-lock.readLock().lock();
-try {
-return index(group).sizeBytes(fromIndex, toIndex);
-} finally {
-lock.readLock().unlock();
-}
-}
+  public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
+    lock.readLock().lock();
+    try {
+      return index(group).sizeBytes(fromIndex, toIndex);
+    } finally {
+      lock.readLock().unlock();
+    }
+  }
 
-/** Returns the number of flushes since the log was opened. */
+  /** Returns the number of flushes since the log was opened. */
   public long flushes() {
     return appender.flushes();
   }

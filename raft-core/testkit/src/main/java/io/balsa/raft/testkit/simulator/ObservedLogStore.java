@@ -105,11 +105,11 @@ final class ObservedLogStore implements LogStore {
   }
 
   @Override
-public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
-return store.sizeBytes(group, fromIndex, toIndex);
-}
+  public long sizeBytes(GroupId group, long fromIndex, long toIndex) {
+    return store.sizeBytes(group, fromIndex, toIndex);
+  }
 
-@Override
+  @Override
   public List<Entry> read(GroupId group, long fromIndex, long toIndex, long bytesMax) {
     life.process().charge(life.simulation().swarm().readEntriesNanos);
     List<Entry> entries = store.read(group, fromIndex, toIndex, bytesMax);

@@ -182,7 +182,7 @@ final class SwarmConfig {
         .bootstrapQuorum(
             majorityStarts ? RaftConfig.BootstrapQuorum.MAJORITY : RaftConfig.BootstrapQuorum.ALL)
         .logBytesMax(pick(random, 1 << 30, 1 << 30, 20_000, 4_000))
-.buildUnchecked();
+        .buildUnchecked();
   }
 
   /** Returns the names of all kinds of faults. */

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
 public class Database {
   private static final Logger LOG = LoggerFactory.getLogger(Database.class);
 
-  // By default, RocksDB's own log grows without a limit, and its list of changes to files up to 1 GiB.
+  // By default, RocksDB's own log grows without a limit, and its list of changes to files up to 1
+  // GiB.
   private static final long INFO_LOG_BYTES_MAX = 1 << 20;
   private static final long MANIFEST_BYTES_MAX = 4 << 20;
 
@@ -70,7 +71,9 @@ public class Database {
             .setCreateMissingColumnFamilies(create)
             .setAtomicFlush(true)
             .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
-            .setMaxLogFileSize(INFO_LOG_BYTES_MAX).setMaxManifestFileSize(MANIFEST_BYTES_MAX).setKeepLogFileNum(2);
+            .setMaxLogFileSize(INFO_LOG_BYTES_MAX)
+            .setMaxManifestFileSize(MANIFEST_BYTES_MAX)
+            .setKeepLogFileNum(2);
     try {
       UnreadableRecords.refuse(path);
       this.disk = fileStoreOf(path.toAbsolutePath().resolveSibling("")); // `path` may not exist yet

@@ -29,8 +29,8 @@ public final class ColumnOptions {
   private static final int UNCACHE_AGGRESSIVENESS = 10_000;
 
   /**
-   * The unit in which a memtable grows, and in which it counts against the storage quota. With RocksDB's default of 1 MiB, a
-   * store would reject writes up to 2 MiB below its quota.
+   * The unit in which a memtable grows, and in which it counts as part of the store's size. With RocksDB's default of 1 MiB, a
+   * small store would report mostly unused space.
    */
   private static final long ARENA_BLOCK_BYTES = 128 << 10;
 
@@ -40,6 +40,7 @@ public final class ColumnOptions {
   public static ColumnFamilyOptions general(long memtableBytes, Cache cache, Filter filter) {
     return common(new Properties(), memtableBytes)
         .setLevel0FileNumCompactionTrigger(FLUSHED_FILES_MAX)
+        .setMaxCompactionBytes(128 * MIB) // A compaction needs as much free space.
         .setTableFormatConfig(
             tableFormat(cache, filter)
                 .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)

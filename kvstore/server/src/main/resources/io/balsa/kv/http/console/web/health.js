@@ -125,8 +125,8 @@ function nearQuota(status) {
 }
 
 /** The part of the quota that is in use; 0 without a quota. */
-export const fill = ({ db_size, db_size_quota }) =>
-  number(db_size_quota) > 0 ? number(db_size) / number(db_size_quota) : 0;
+export const fill = ({ db_size_in_use, db_size_quota }) =>
+  number(db_size_quota) > 0 ? number(db_size_in_use) / number(db_size_quota) : 0;
 
 /** How far a member is behind the leader; a dash if this is unknown. */
 export function lag(member, status) {

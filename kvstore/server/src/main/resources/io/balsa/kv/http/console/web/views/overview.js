@@ -88,7 +88,7 @@ export function role({ member, details, pending_voter }, status) {
 
 const quota = (details) => html`
   <meter min="0" max="1" high="0.8" optimum="0" .value=${fill(details)} aria-label="Part of the quota in use"></meter>
-  ${size(details.db_size)} <small>${number(details.db_size_quota) > 0 ? `of ${size(details.db_size_quota)}` : 'no quota'}</small>`;
+  ${size(details.db_size_in_use)} <small>${number(details.db_size_quota) > 0 ? `of ${size(details.db_size_quota)}` : 'no quota'}</small>`;
 
 const speed = (activity) => html`
   ${rate(activity?.per_second?.at(-1))}/s

@@ -1,0 +1,183 @@
+package io.balsa.kv.maintenance;
+
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.DiskPlan;
+import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.SpaceCost;
+import io.balsa.kv.proto.command.KvCommandOrBuilder;
+import io.balsa.kv.request.PeerCalls;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the free space on a member's volumes, and reacts as the {@link DiskPlan} says. Never raises an alarm. Thread-safe.
+ *
+ * <ul>
+ *   <li>Under <em>pressure</em>, the member shortens its log, and other components free what they can.
+ *   <li>When only the reserve is left, the member is <em>short</em> of space, and transfers its leadership.
+ *   <li>While no majority has room, all members refuse commands that need space, so that the reserves remain for cleaning up.
+ * </ul>
+ */
+public final class DiskMonitor {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
+
+  /** The copies of a value on disk: one in the log, and up to two in the state. */
+  private static final int COPIES_MAX = 3;
+
+  /** A transfer that fails blocks proposals for an election timeout, so it is repeated rarely. */
+  private static final Duration TRANSFER_PAUSE = Duration.ofSeconds(30);
+
+  private final RaftRuntime runtime;
+  private final RaftNode<?> node;
+  private final PeerDisks peers;
+  private final List<Volume> volumes;
+  private final long quotaBytes;
+
+  /** The cost of the commands that were admitted since the latest measurement. */
+  private final AtomicLong admittedBytes = new AtomicLong();
+
+  private volatile DiskPlan plan;
+  private volatile boolean isUnderPressure;
+  private volatile long headroomBytes = Long.MAX_VALUE;
+
+  /** The space that commands may use until the next measurement. */
+  private volatile long allowedBytes = Long.MAX_VALUE;
+
+  // The following fields are used only by measure().
+  private boolean isShort;
+  private long nextTransferNanos;
+
+  /** @param volumes the volume of the state, and that of the log */
+  public DiskMonitor(
+      RaftRuntime runtime,
+      RaftNode<?> node,
+      MemberId self,
+      PeerCalls peers,
+      List<Volume> volumes,
+      long quotaBytes) {
+    this.runtime = runtime;
+    this.node = node;
+    this.peers = new PeerDisks(self, peers);
+    this.volumes = volumes;
+    this.quotaBytes = quotaBytes;
+    this.nextTransferNanos = runtime.nanoTime();
+    this.plan = currentPlan();
+    LOG.info("disk plan: {}", plan);
+    long stateVolumeBytes = volumes.get(0).totalBytes();
+    // A file system is a little smaller than its device.
+    if (quotaBytes > 0 && stateVolumeBytes < plan.advisedVolumeBytes() / 10 * 9) {
+      LOG.warn(
+          "the volume has {} MiB, but a store that reaches its quota needs {} MiB: enlarge the volume, or reduce --quota-backend-bytes",
+          stateVolumeBytes >> 20,
+          plan.advisedVolumeBytes() >> 20);
+    }
+  }
+
+  /** Plans for the smaller volume. A volume can be enlarged while the member runs. */
+  private DiskPlan currentPlan() {
+    return new DiskPlan(
+        quotaBytes, volumes.stream().mapToLong(Volume::totalBytes).min().orElseThrow());
+  }
+
+  DiskPlan plan() {
+    return plan;
+  }
+
+  boolean isUnderPressure() {
+    return isUnderPressure;
+  }
+
+  /** The free space above the reserve at the latest measurement; negative if the reserve is in use. */
+  public long headroomBytes() {
+    return headroomBytes;
+  }
+
+  /** Returns the error to reject a command with, or empty to admit it. Never blocks. */
+  public Optional<KvError> refusal(KvCommandOrBuilder command) {
+    long allowed = allowedBytes;
+    long cost = allowed == Long.MAX_VALUE ? 0 : COPIES_MAX * SpaceCost.of(command);
+    if (cost == 0 || admittedBytes.addAndGet(cost) <= allowed) {
+      return Optional.empty();
+    }
+    admittedBytes.updateAndGet(admitted -> Math.max(0, admitted - cost));
+    return Optional.of(KvError.NO_SPACE);
+  }
+
+  /** Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started. */
+  void measure() {
+    plan = currentPlan();
+    long usable = volumes.stream().mapToLong(Volume::usableBytes).min().orElseThrow();
+    headroomBytes = usable - plan.reserveBytes();
+    setPressure(usable < plan.pressureBytes(isUnderPressure), usable);
+    node.limitLog(plan.logBytes(isUnderPressure));
+    // The margin prevents the next put from starting the shortage again.
+    setShort(headroomBytes <= (isShort ? plan.reserveBytes() / 4 : 0), usable);
+
+    NodeStatus status = node.status();
+    peers.update(status.membership(), isShort);
+    admittedBytes.set(0);
+    if (peers.isMajorityShort(status.membership(), isShort)) {
+      if (allowedBytes > 0) {
+        LOG.warn(
+            "refusing writes that need space, because no majority of the members has free disk space; enlarge the volumes, or delete keys and compact the history");
+      }
+      allowedBytes = 0;
+      return;
+    }
+    if (allowedBytes == 0) {
+      LOG.info("accepting all writes again");
+    }
+    // A burst may take a little of the reserve, so that the shortage begins and is reported.
+    allowedBytes =
+        peers.isMajorityShort(status.membership(), true)
+            ? headroomBytes + plan.reserveBytes() / 4
+            : Long.MAX_VALUE;
+    if (isShort && status.isLeader() && runtime.nanoTime() - nextTransferNanos >= 0) {
+      transferLeadership(status);
+    }
+  }
+
+  private void setPressure(boolean pressure, long usableBytes) {
+    if (pressure && !isUnderPressure) {
+      LOG.warn(
+          "only {} MiB of disk space are free: shortening the Raft log to {} MiB, and freeing removed history",
+          usableBytes >> 20,
+          plan.logBytes(true) >> 20);
+    }
+    isUnderPressure = pressure;
+  }
+
+  private void setShort(boolean shortage, long usableBytes) {
+    if (shortage && !isShort) {
+      LOG.warn(
+          "this member's disk is nearly full: {} MiB are free, and the reserve is {} MiB. Free up disk space, or the member will fall behind",
+          usableBytes >> 20,
+          plan.reserveBytes() >> 20);
+    } else if (isShort && !shortage) {
+      LOG.info("this member's disk has room again: {} MiB are free", usableBytes >> 20);
+    }
+    isShort = shortage;
+  }
+
+  /** A leader with a full disk would stall writes until it steps down, and couldn't capture snapshots for its followers. */
+  private void transferLeadership(NodeStatus status) {
+    status.matchIndex().entrySet().stream()
+        .filter(peer -> peers.hasRoom(peer.getKey()) && status.membership().isVoter(peer.getKey()))
+        .max(Map.Entry.comparingByValue())
+        .ifPresent(
+            successor -> {
+              LOG.info(
+                  "transferring the leadership to {}, whose disk has room", successor.getKey());
+              nextTransferNanos = runtime.nanoTime() + TRANSFER_PAUSE.toNanos();
+              var unused = node.transferLeadership(successor.getKey());
+            });
+  }
+}

@@ -1,0 +1,62 @@
+package io.balsa.kv.model;
+
+/**
+ * Derives the limits of everything that a member keeps on its disk from the quota and the size of the volume (decision 71). All sizes are
+ * bytes. Immutable.
+ *
+ * @param quotaBytes the limit of the keys and their history; 0 or less for none
+ * @param volumeBytes the size of the file system; {@link Long#MAX_VALUE} if it is unknown
+ */
+public record DiskPlan(long quotaBytes, long volumeBytes) {
+  private static final long MIB = 1 << 20;
+
+  /** Less dead data isn't worth the work of freeing it, unless the quota or the free space is small. */
+  public static final long NEGLIGIBLE_BYTES = 16 * MIB;
+
+  /** The size for which a store without a quota is planned. */
+  private static final long UNLIMITED_BYTES = 8192 * MIB;
+
+  /** More than empty memtables report, so that an idle store is never rewritten. */
+  private static final long DEAD_BYTES_MIN = 8 << 10;
+
+  private long dataBytes() {
+    return quotaBytes > 0 ? Math.min(quotaBytes, Long.MAX_VALUE / 8) : UNLIMITED_BYTES;
+  }
+
+  /** The limit of the Raft log, which must outlast the transfer of a snapshot. */
+  public long logBytes(boolean underPressure) {
+    long usual = Math.min(volumeBytes / 8, Math.max(256 * MIB, dataBytes() / 2));
+    return underPressure ? Math.min(usual / 4, 32 * MIB) : usual;
+  }
+
+  /** The free space that is kept for deletions, compactions, and the rewriting of files. */
+  public long reserveBytes() {
+    return Math.min(volumeBytes / 8, Math.max(128 * MIB, dataBytes() / 4));
+  }
+
+  /** The free space below which the disk is under pressure. Pressure ends at a higher mark, because the log then grows again. */
+  public long pressureBytes(boolean underPressure) {
+    return (underPressure ? 3 : 2) * reserveBytes();
+  }
+
+  /** The removed history that may stay in the files. It grows with the live data, which must be rewritten to free it. */
+  public long deadBytes(long liveBytes, boolean underPressure) {
+    long usual = Math.min(dataBytes() / 4, Math.max(NEGLIGIBLE_BYTES, liveBytes / 2));
+    return Math.max(DEAD_BYTES_MIN, underPressure ? usual / 8 : usual);
+  }
+
+  /**
+   * The volume that a full store needs. A member that receives a snapshot holds three copies of the live and dead data: its old state,
+   * the snapshot, and its new state. The rest is for the log and the reserve.
+   */
+  public long advisedVolumeBytes() {
+    return Math.max(512 * MIB, 5 * dataBytes());
+  }
+
+  @Override
+  public String toString() {
+    return "log %d MiB, removed history %d MiB, reserve %d MiB"
+        .formatted(
+            logBytes(false) / MIB, deadBytes(dataBytes(), false) / MIB, reserveBytes() / MIB);
+  }
+}

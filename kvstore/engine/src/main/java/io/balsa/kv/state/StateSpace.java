@@ -1,0 +1,111 @@
+package io.balsa.kv.state;
+
+import io.balsa.kv.model.DiskPlan;
+import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.state.history.Compactor;
+import io.balsa.kv.state.history.StatePublisher;
+import io.balsa.kv.state.rows.Tables;
+import io.balsa.kv.state.rows.UndoLog;
+import io.balsa.kv.state.store.OrderedStore;
+import io.balsa.kv.state.store.RowRange;
+import io.balsa.kv.state.store.StoreSnapshot;
+import io.balsa.raft.failpoint.Failpoints;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The live and dead bytes of the state, and the freeing of the dead ones. The sizes are those of the history's uncompressed rows, which
+ * contain every key and value. Thread-safe. All methods throw {@link io.balsa.raft.model.NodeStoppedException} once the state is closed.
+ */
+public final class StateSpace {
+  private final OrderedStore store;
+  private final StatePublisher publisher;
+  private final Compactor compactor;
+
+  /** The live and dead bytes at the latest measurement. */
+  private volatile long storedBytes;
+
+  /** The value of {@link #removedBytes} before the history was last rewritten. */
+  private volatile long reclaimedBytes;
+
+  StateSpace(OrderedStore store, StatePublisher publisher, Compactor compactor) {
+    this.store = store;
+    this.publisher = publisher;
+    this.compactor = compactor;
+  }
+
+  /** The size of the keys and their history; never 0. Equal on all members that are {@linkplain #isSettled settled} at the same entry. Never blocks. */
+  public long liveBytes() {
+    return Math.max(1, publisher.state().writtenBytes() - compactor.removedBytes());
+  }
+
+  /** The live bytes, and the removed history that was still in the files at the latest {@link #measure}. Never blocks. */
+  public long totalBytes() {
+    return Math.max(liveBytes(), storedBytes);
+  }
+
+  /** The size of all history that was ever removed. Never blocks. */
+  public long removedBytes() {
+    return compactor.removedBytes();
+  }
+
+  /** Whether {@link #liveBytes} includes no compacted history. Never blocks. */
+  public boolean isSettled() {
+    return compactor.isUpToDate();
+  }
+
+  /** The compressed size of all tables, in files and memtables. May block. */
+  public long fileBytes() {
+    return store.sizeBytes();
+  }
+
+  /** Updates {@link #totalBytes}. May block. */
+  public void measure() {
+    storedBytes = store.appendOnlyBytes();
+  }
+
+  /** Frees the space of all deleted rows by rewriting all files. Blocks, while reads and writes continue. */
+  public void reclaimAll() {
+    reclaim(List.of(RowRange.ALL));
+  }
+
+  /** Rewrites the history if it has more dead bytes than the plan allows, and the ranges with too many tombstones. Blocks like {@link #reclaimAll}. */
+  public void reclaimExcess(DiskPlan plan, boolean underPressure) {
+    measure();
+    long live = liveBytes();
+    boolean hasExcess = storedBytes - live > plan.deadBytes(live, underPressure);
+    List<RowRange> ranges = new ArrayList<>(store.takeTombstoneRanges());
+    if ((!hasExcess && ranges.isEmpty()) || (!underPressure && isWritingInSteps())) {
+      return;
+    }
+    if (hasExcess) {
+      ranges.add(0, deadHistory());
+    }
+    reclaim(ranges);
+  }
+
+  /** The rows of an unfinished batch look like dead ones, and the published state still needs the rows that it deletes. */
+  private boolean isWritingInSteps() {
+    try (StoreSnapshot rows = store.snapshot()) {
+      return UndoLog.isUnfinished(rows);
+    }
+  }
+
+  /** Returns the compacted part of the history. If nothing was removed from it, the dead rows may be those of an undone batch. */
+  private RowRange deadHistory() {
+    long removed = removedBytes();
+    long through =
+        removed == reclaimedBytes ? Long.MAX_VALUE - 1 : Math.max(0, publisher.state().compacted());
+    reclaimedBytes = removed;
+    Tables.Span span = Tables.log(0, 0, through);
+    return new RowRange(span.fromKey(), span.toKey());
+  }
+
+  private void reclaim(List<RowRange> ranges) {
+    // The published snapshot may be older than the last deletion, and would then keep its rows.
+    publisher.refresh(store::snapshot);
+    Failpoints.at(KvFailpoint.RECLAIM_BEFORE);
+    store.reclaim(ranges);
+    measure();
+  }
+}

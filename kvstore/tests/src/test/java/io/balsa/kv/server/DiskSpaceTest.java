@@ -1,0 +1,198 @@
+package io.balsa.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
+import io.balsa.kv.maintenance.Volume;
+import io.balsa.kv.model.DiskPlan;
+import io.balsa.kv.proto.AlarmRequest;
+import io.balsa.kv.proto.CompactionRequest;
+import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three members on volumes of the documented size. A volume's free space is its size minus the member's real files. */
+@Timeout(180)
+final class DiskSpaceTest {
+  private static final int MIB = 1 << 20;
+  private static final long QUOTA_BYTES = 100 * MIB;
+  private static final long VOLUME_BYTES = 512 * MIB;
+
+  @TempDir private Path dir;
+  private Cluster cluster;
+  private final List<Machine> machines = new ArrayList<>();
+
+  private final class Machine implements MemberEnvironment, Volume {
+    final ClusterMember member;
+    final MemberClient client;
+    final AtomicLong peakBytes = new AtomicLong();
+    volatile boolean isFilled;
+    KvServer server;
+
+    Machine(int number) {
+      member = cluster.member(number);
+      client = new MemberClient(cluster, number);
+      server = KvServer.start(member.config(), this);
+    }
+
+    @Override
+    public Volume volume(Path directory) {
+      return this;
+    }
+
+    @Override
+    public long totalBytes() {
+      return VOLUME_BYTES;
+    }
+
+    @Override
+    public long usableBytes() {
+      long used = bytesIn(member.dataDir());
+      peakBytes.accumulateAndGet(used, Math::max);
+      return isFilled ? MIB : VOLUME_BYTES - used;
+    }
+
+    boolean acceptsPut() {
+      try {
+        client.put("probe", "1");
+        return true;
+      } catch (StatusRuntimeException e) {
+        assertThat(e).hasMessageContaining(KvError.NO_SPACE.text());
+        return false;
+      }
+    }
+  }
+
+  /** Counts hard links once. */
+  private static long bytesIn(Path directory) {
+    Map<Object, Long> sizes = new HashMap<>();
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.toList()) {
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        sizes.put(attributes.fileKey(), attributes.size());
+      }
+    } catch (IOException | UncheckedIOException deletedMeanwhile) {
+      return bytesIn(directory);
+    }
+    return sizes.values().stream().mapToLong(size -> size).sum();
+  }
+
+  @BeforeEach
+  void start() {
+    cluster =
+        TestClusters.stopped(dir, 3, "--quota-backend-bytes=" + QUOTA_BYTES, "--unsafe-no-fsync");
+    for (int i = 0; i < 3; i++) {
+      machines.add(new Machine(i));
+    }
+    machines.forEach(machine -> machine.server.ready().join());
+    machines.sort(Comparator.comparing(machine -> !machine.server.node().status().isLeader()));
+  }
+
+  @AfterEach
+  void stop() {
+    machines.forEach(machine -> machine.client.close());
+    machines.forEach(machine -> machine.server.close());
+    cluster.close();
+  }
+
+  @Test
+  void writesAreRefusedOnlyWhileNoMajorityHasRoom() {
+    Machine leader = machines.get(0);
+    leader.isFilled = true;
+    cluster.await(
+        () -> machines.stream().skip(1).anyMatch(other -> other.server.node().status().isLeader()));
+    assertThat(machines).allMatch(Machine::acceptsPut);
+
+    machines.get(1).isFilled = true;
+    cluster.await(() -> machines.stream().noneMatch(Machine::acceptsPut));
+    deleteAll(leader.client);
+    assertThat(leader.client.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList())
+        .isEmpty();
+
+    leader.isFilled = false;
+    cluster.await(() -> machines.stream().allMatch(Machine::acceptsPut));
+  }
+
+  @Test
+  void documentedVolumeHoldsAFullStoreThatIsRewrittenAndReceivedAsASnapshot() {
+    assertThat(new DiskPlan(QUOTA_BYTES, VOLUME_BYTES).advisedVolumeBytes())
+        .isEqualTo(VOLUME_BYTES);
+    Machine leader = machines.get(0);
+    Machine lagging = machines.get(2);
+    writeAllKeys(leader.client, 1);
+    lagging.server.node().readBarrier().join();
+    long stoppedAt = lagging.server.node().status().lastIndex();
+    lagging.server.close();
+    writeAllKeys(leader.client, 2);
+    assertThat(leader.server.node().status().firstIndex()).isGreaterThan(stoppedAt + 1);
+
+    lagging.server = KvServer.start(lagging.member.config(), lagging);
+    cluster.await(() -> lagging.usableBytes() < 0 || lagging.server.ready().isDone());
+    assertThat(lagging.peakBytes).hasValueGreaterThan(2 * QUOTA_BYTES);
+
+    compact(leader.client, deleteAll(leader.client));
+    for (Machine machine : machines) {
+      assertThat(machine.peakBytes).hasValueLessThan(VOLUME_BYTES);
+      cluster.await(() -> bytesIn(machine.member.filesDir().resolve("state")) < 20 * MIB);
+    }
+  }
+
+  /** Fills 90 % of the quota with values that can't be compressed. */
+  private static void writeAllKeys(MemberClient client, long seed) {
+    Random random = new Random(seed);
+    byte[] value = new byte[MIB];
+    for (int key = 0; key < 90; key++) {
+      random.nextBytes(value);
+      PutRequest put =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("k" + key))
+              .setValue(ByteString.copyFrom(value))
+              .build();
+      long revision = client.kv().put(put).getHeader().getRevision();
+      if (key % 5 == 0) {
+        compact(client, revision);
+      }
+    }
+  }
+
+  private static long deleteAll(MemberClient client) {
+    return client
+        .kv()
+        .deleteRange(
+            DeleteRangeRequest.newBuilder()
+                .setKey(MemberClient.ZERO)
+                .setRangeEnd(MemberClient.ZERO)
+                .build())
+        .getHeader()
+        .getRevision();
+  }
+
+  private static void compact(MemberClient client, long revision) {
+    var unused =
+        client
+            .kv()
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+  }
+}
