@@ -328,7 +328,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
   public void applyAll(List<Entry> commands, EntryId through, Results<KvResult> results) {
     hooks.applies().onApplying(commands);
     long start = hooks.nanoClock().getAsLong();
-    applyInBatches(commands, through, results::add, () -> {});
+    applyInBatches(commands, through, results::add, results::progress);
     hooks.applies().onApplied(commands, through, hooks.nanoClock().getAsLong() - start);
   }
 

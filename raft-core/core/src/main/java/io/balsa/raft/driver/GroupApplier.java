@@ -353,7 +353,13 @@ final class GroupApplier<R> {
         return;
       }
     }
-    applyBatch(batch, commands, new CommandResults<>(commands.size(), applyQueue::nextStep));
+    long lastIndex = batch.get(batch.size() - 1).index();
+    Runnable onProgress =
+        () -> {
+          applyQueue.nextStep();
+          proposals.onApplying(lastIndex);
+        };
+    applyBatch(batch, commands, new CommandResults<>(commands.size(), onProgress));
   }
 
   /** Applies the commands that have no result yet, and then completes the batch. */

@@ -36,7 +36,7 @@ final class ProposalTable<R> {
    */
   private final long timeoutNanos;
 
-  /** All proposals, oldest first. Completed proposals are removed when they reach the head of the queue. */
+  /** All proposals, by deadline. Completed proposals are removed when they reach the head of the queue. */
   private final Deque<Pending<R>> byDeadline = new ArrayDeque<>();
 
   private final LongMap<Pending<R>> undecided = new LongMap<>();
@@ -53,6 +53,10 @@ final class ProposalTable<R> {
   private long appliedTerm;
 
   private @Nullable NodeStoppedException stopped;
+
+  // Written by the apply thread, without the lock: see onApplying.
+  private final AtomicLong applyingIndex = new AtomicLong();
+  private final AtomicLong applySteps = new AtomicLong();
 
   /** Creates a table. No previous incarnation may have used {@code firstId} or a higher id. */
   ProposalTable(long firstId, long timeoutNanos, long appliedIndex) {
@@ -236,6 +240,21 @@ final class ProposalTable<R> {
     }
   }
 
+  /**
+   * Reports that the state machine has completed a step of the batch that ends at this index. The proposals of the batch
+   * don't expire while the steps continue. Called only on the apply thread.
+   */
+  void onApplying(long throughIndex) {
+    applyingIndex.lazySet(throughIndex);
+    applySteps.lazySet(applySteps.get() + 1);
+  }
+
+  private boolean isProgressing(Pending<R> pending) {
+    return pending.entry != null
+        && pending.entry.index() <= applyingIndex.get()
+        && pending.stepsAtExtension != applySteps.get();
+  }
+
   /** Reports an unknown outcome for expired proposals. Called only on the event loop. */
   void expire(long nowNanos) {
     Callbacks<R> callbacks = new Callbacks<>();
@@ -245,7 +264,11 @@ final class ProposalTable<R> {
           break;
         }
         byDeadline.remove();
-        if (head.listener != null) {
+        if (head.listener != null && isProgressing(head)) {
+          head.stepsAtExtension = applySteps.get();
+          head.deadlineNanos = nowNanos + timeoutNanos;
+          byDeadline.add(head);
+        } else if (head.listener != null) {
           removePending(head);
           callbacks.add(head.takeListener(), ProposalListener::onUnknown);
         }
@@ -307,7 +330,8 @@ final class ProposalTable<R> {
   /** A proposal. The field {@code listener} is set to null when the listener is notified. */
   private static final class Pending<R> {
     final long id;
-    final long deadlineNanos;
+    long deadlineNanos;
+    long stepsAtExtension;
 
     /** The applied index when the proposal was made. Its entry has a higher index. */
     final long appliedBefore;

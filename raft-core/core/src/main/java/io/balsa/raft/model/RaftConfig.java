@@ -280,7 +280,10 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The time after which the outcome of a pending proposal is reported as unknown. Default: 7 seconds. */
+    /**
+     * The time after which the outcome of a pending proposal is reported as unknown. It starts again if the state machine is
+     * applying the command and reports progress. Default: 7 seconds.
+     */
     public Builder proposalTimeout(Duration value) {
       proposalTimeout = value;
       return this;

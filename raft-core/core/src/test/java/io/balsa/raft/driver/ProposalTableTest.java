@@ -35,6 +35,23 @@ final class ProposalTableTest {
   }
 
   @Test
+  void proposalOutlivesItsTimeoutOnlyWhileItsCommandProgresses() {
+    long applying = register(0);
+    long queued = register(0);
+    accept(applying, 2, new EntryId(3, 1));
+
+    for (int periods = 1; periods <= 3; periods++) {
+      table.onApplying(1);
+      table.expire(periods * TIMEOUT);
+    }
+
+    assertOutcome(queued, "unknown");
+    assertThat(outcomes.getOrDefault(applying, List.of())).isEmpty();
+    table.expire(4 * TIMEOUT);
+    assertOutcome(applying, "unknown");
+  }
+
+  @Test
   void resultIsMatchedByTermAndIndex() {
     long first = register(0);
     register(0);
