@@ -1,5 +1,6 @@
 package io.balsa.kv.state;
 
+import io.balsa.kv.proto.CompactionRequest;
 import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -120,6 +121,31 @@ final class SteppedWriteTest {
       assertThat(allKeys(machine).getCount()).isZero();
       assertThat(machine.applied().revision()).isEqualTo(3002);
     }
+  }
+
+  @Test
+  void compactionOfLongKeysTakesSmallSteps() {
+    try (KvStateMachine machine = KvStateMachine.on(store, ONE_STEP)) {
+      for (int i = 0; i < 30; i++) {
+        apply(
+            machine,
+            KvCommand.newBuilder().setPut(KvFixture.putRequest("k".repeat(100_000) + i, "")));
+      }
+      apply(
+          machine,
+          KvCommand.newBuilder()
+              .setDeleteRange(KvFixture.deleteOp("k", "l").getRequestDeleteRange()));
+      apply(machine, KvCommand.newBuilder().setPut(KvFixture.putRequest("z", "")));
+      apply(
+          machine,
+          KvCommand.newBuilder().setCompaction(CompactionRequest.newBuilder().setRevision(33)));
+      store.beforeWrite = writes -> assertThat(writes.bytes()).isLessThan(1 << 20);
+
+      while (machine.compactStep()) {
+        interruptions.incrementAndGet();
+      }
+    }
+    assertThat(interruptions).hasValueGreaterThan(2);
   }
 
   private static void apply(KvStateMachine machine, KvCommand.Builder command) {

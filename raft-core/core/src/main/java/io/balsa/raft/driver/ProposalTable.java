@@ -1,5 +1,6 @@
 package io.balsa.raft.driver;
 
+import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;

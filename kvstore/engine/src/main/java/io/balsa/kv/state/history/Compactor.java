@@ -15,8 +15,6 @@ import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.model.NodeStoppedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +44,9 @@ public final class Compactor {
    * superseded. After a crash, a repeated scan therefore finds all remaining removable versions.
    * The next compaction scans the events of R again, because it may remove them.
    */
+  /** Ends a step early if the keys of its index rows are long. */
+  private static final long STEP_BYTES_MAX = 512 << 10;
+
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final CompactionConfig config;
@@ -187,12 +188,8 @@ public final class Compactor {
       resumeAt = startOf(scanTarget);
     }
     scanTarget = now.state().compacted();
-    int batchRows = config.scanRows();
-    List<EventLink> links = readLinks(rows, resumeAt, scanTarget, batchRows + 1);
     StoreWrites writes = new StoreWrites();
-    links.stream().limit(batchRows).forEach(event -> addDeletions(event, writes));
-    HistoryPosition next =
-        links.size() > batchRows ? links.get(batchRows).position() : startOf(scanTarget + 1);
+    HistoryPosition next = collectDeletions(rows, writes);
     long removed = Math.max(removedBefore, next.revision() - 1);
     long bytes = removedBytes + deletedEventBytes(writes);
     writes.put(Tables.HISTORY_REMOVED, encode(removed, bytes));
@@ -204,31 +201,33 @@ public final class Compactor {
     return scanTarget;
   }
 
-  private static List<EventLink> readLinks(
-      OrderedReader rows, HistoryPosition from, long throughRevision, int countMax) {
-    Span span = Tables.log(from.revision(), from.sub(), throughRevision);
-    List<EventLink> links = new ArrayList<>();
+  /** Adds the deletions of one step, and returns the position at which the scan continues. */
+  private HistoryPosition collectDeletions(OrderedReader rows, StoreWrites writes) {
+    Span span = Tables.log(resumeAt.revision(), resumeAt.sub(), scanTarget);
     try (StoreCursor cursor = rows.uncachedCursor(span.fromKey(), span.toKey())) {
-      while (links.size() < countMax && cursor.next()) {
+      for (int scanned = 0; cursor.next(); scanned++) {
+        HistoryPosition at = Tables.logPosition(cursor.key());
+        if (scanned == config.scanRows() || writes.bytes() >= STEP_BYTES_MAX) {
+          return at;
+        }
         EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
-        EventRow event = header.isIndexed() ? EventRow.decode(cursor.value()) : header;
-        links.add(EventLink.of(Tables.logPosition(cursor.key()), event));
+        addDeletions(at, header.isIndexed() ? EventRow.decode(cursor.value()) : header, writes);
       }
     }
-    return links;
+    return startOf(scanTarget + 1);
   }
 
-  private void addDeletions(EventLink event, StoreWrites writes) {
+  /** @param event an indexed event must contain its key */
+  private void addDeletions(HistoryPosition at, EventRow event, StoreWrites writes) {
     HistoryPosition prev = event.prev();
-    HistoryPosition at = event.position();
     if (!prev.isNone() && prev.revision() < scanTarget) {
       writes.delete(Tables.log(prev.revision(), prev.sub()));
     }
     if (event.isDelete() && at.revision() < scanTarget) {
       writes.delete(Tables.log(at.revision(), at.sub()));
     }
-    if (event.indexedKey() != null && at.revision() < scanTarget) {
-      writes.delete(Tables.index(event.indexedKey(), at.revision(), at.sub()));
+    if (event.isIndexed() && at.revision() < scanTarget) {
+      writes.delete(Tables.index(event.key(), at.revision(), at.sub()));
     }
   }
 
