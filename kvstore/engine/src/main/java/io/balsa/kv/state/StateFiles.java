@@ -65,7 +65,7 @@ public final class StateFiles {
                   row.revision(),
                   row.compacted(),
                   count(rows, Tables.allLatest()),
-                  count(rows, new Span(new byte[0], new byte[] {(byte) 0xff})),
+                  count(rows, Tables.allState()),
                   row.applied()));
     }
   }

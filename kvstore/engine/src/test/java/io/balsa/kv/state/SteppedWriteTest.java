@@ -1,10 +1,10 @@
 package io.balsa.kv.state;
 
-import io.balsa.kv.proto.CompactionRequest;
 import static io.balsa.kv.state.KvFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseRevokeRequest;
 import io.balsa.kv.proto.RangeRequest;
@@ -92,6 +92,7 @@ final class SteppedWriteTest {
             machine.space().reclaimAll(); // Tries to publish a newer snapshot.
             log.applyAllThrough(reference, 1, machine.lastApplied().index());
             assertThat(allKeys(machine)).isEqualTo(allKeys(reference));
+            assertThat(machine.hashOfRows()).isEqualTo(reference.hashOfRows());
           };
       log.applyAllThrough(machine, 5, log.size());
     }

@@ -1,6 +1,5 @@
 package io.balsa.raft.driver;
 
-import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -31,8 +31,7 @@ public final class StateHash {
    * through C that must be skipped, starting at the events that the compactor hasn't processed yet.
    * A second scan computes the checksum.
    */
-  private static final byte[] FIRST_KEY = {};
-  private static final byte[] AFTER_LAST_KEY = {(byte) 0xff};
+
   private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
   private final MvccReader reader;
@@ -83,7 +82,8 @@ public final class StateHash {
 
   public static int ofRows(OrderedReader rows) {
     CRC32C crc = new CRC32C();
-    try (StoreCursor cursor = rows.uncachedCursor(FIRST_KEY, AFTER_LAST_KEY)) {
+    Span state = Tables.allState();
+    try (StoreCursor cursor = rows.uncachedCursor(state.fromKey(), state.toKey())) {
       while (cursor.next()) {
         crc.update(cursor.key());
         crc.update(cursor.value());

@@ -282,6 +282,11 @@ public final class Tables {
     return Arrays.copyOfRange(undo, 1, undo.length);
   }
 
+  /** Returns all rows except those of the undo log, which is the last table. */
+  public static Span allState() {
+    return new Span(new byte[0], allUndo().fromKey());
+  }
+
   static Span allUndo() {
     return table(UNDO);
   }
