@@ -52,6 +52,19 @@ final class ProposalTableTest {
   }
 
   @Test
+  void resultsOfOtherNodesCannotExhaustTheHeap() {
+    RecentResults<byte[]> recent = new RecentResults<>();
+    int resultBytes = (int) (Runtime.getRuntime().maxMemory() / 64);
+
+    for (long index = 1; index <= 70; index++) {
+      recent.add(
+          new RecentResults.Applied<>(new EntryId(1, index), true, new byte[resultBytes], null));
+    }
+
+    assertThat(recent.get(1)).isNull();
+  }
+
+  @Test
   void resultIsMatchedByTermAndIndex() {
     long first = register(0);
     register(0);
