@@ -2,6 +2,7 @@ package io.balsa.training;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.client.StoreClient;
+import io.balsa.kv.client.StoreErrors;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.Compare;
@@ -14,6 +15,7 @@ import io.balsa.kv.proto.RangeResponse;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchCreateRequest;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,8 +70,7 @@ final class ApplicationCalls {
         WatchCreateRequest.newBuilder().setKey(all.getKey()).setRangeEnd(all.getRangeEnd());
     long lease =
         client.leases().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
-    try (WatchQueue events =
-        client.watchQueue(create.setPrevKv(true).setProgressNotify(true).build())) {
+    try (WatchQueue events = watch(create.setPrevKv(true).setProgressNotify(true).build())) {
       for (int i = 0; i < keys; i++) {
         changeKey(i, i % 2 == 0 ? lease : 0);
         if (i % 2 == 0) {
@@ -84,6 +85,22 @@ final class ApplicationCalls {
     }
     var revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
     return client.leases().leaseRevoke(revoke).getHeader().getRevision();
+  }
+
+  /** Repeats the creation of a watch, which a member refuses during a leadership transfer. */
+  private WatchQueue watch(WatchCreateRequest create) throws InterruptedException {
+    while (true) {
+      WatchQueue events = client.watchQueue(create);
+      try {
+        var unused = events.poll(Duration.ZERO);
+        return events;
+      } catch (StatusRuntimeException e) {
+        if (!StoreErrors.isUnavailable(e)) {
+          throw e;
+        }
+        client.kv().range(all); // Waits for the next leader.
+      }
+    }
   }
 
   private void changeKey(int number, long lease) {
