@@ -34,8 +34,7 @@ final class RocksDatabase extends Database {
 
   /**
    * The base-2 logarithm of the number of block cache shards. Each shard has its own lock, so several shards reduce
-   * contention. With more than four shards, however, a shard could be smaller than the filter or index of a large file,
-   * which takes several megabytes and would then never be cached.
+   * contention.
    */
   private static final int CACHE_SHARD_BITS = 2;
 

@@ -9,6 +9,7 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.Filter;
+import org.rocksdb.IndexType;
 
 /** Creates the options of the two column families, which the caller must close. */
 public final class ColumnOptions {
@@ -88,10 +89,16 @@ public final class ColumnOptions {
         .setLevelCompactionDynamicLevelBytes(true);
   }
 
+  /**
+   * Indexes and filters are partitioned into small blocks. Whole ones grow with the number of rows in a file, and once
+   * they exceed a shard of the cache, each lookup reads them again.
+   */
   private static BlockBasedTableConfig tableFormat(Cache cache, Filter filter) {
     return new BlockBasedTableConfig()
         .setBlockCache(cache)
         .setFilterPolicy(filter)
+        .setIndexType(IndexType.kTwoLevelIndexSearch)
+        .setPartitionFilters(true)
         .setCacheIndexAndFilterBlocks(true)
         .setPinL0FilterAndIndexBlocksInCache(true);
   }
