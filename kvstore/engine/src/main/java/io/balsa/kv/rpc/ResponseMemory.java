@@ -105,6 +105,11 @@ public final class ResponseMemory {
     return current;
   }
 
+  /** Returns how many times a response is in memory at once. */
+  public int copies() {
+    return copies;
+  }
+
   boolean isReleased() {
     return isReleased;
   }

@@ -1,6 +1,5 @@
 package io.balsa.kv.watch;
 
-import io.balsa.kv.proto.Event;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,9 +13,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * has at most one request, one readiness event and one end event in the queue.
  */
 final class HubInbox {
-  /** The estimated memory that an event needs in addition to its key and values. */
-  private static final long EVENT_OVERHEAD_BYTES = 128;
-
   /**
    * The drained content of the inbox.
    *
@@ -109,19 +105,7 @@ final class HubInbox {
   private static long sizeOf(List<RevisionEvents> batch) {
     long bytes = 0;
     for (RevisionEvents revision : batch) {
-      bytes += sizeOf(revision);
-    }
-    return bytes;
-  }
-
-  static long sizeOf(RevisionEvents revision) {
-    long bytes = 0;
-    for (Event event : revision.events()) {
-      bytes +=
-          EVENT_OVERHEAD_BYTES
-              + event.getKv().getKey().size()
-              + event.getKv().getValue().size()
-              + event.getPrevKv().getValue().size();
+      bytes += RevisionEvents.sizeOf(revision.events());
     }
     return bytes;
   }

@@ -121,7 +121,7 @@ final class ProgressReporter {
   }
 
   private static boolean isAt(WatchStream stream, long position) {
-    if (stream.unsyncedCount > 0) {
+    if (!stream.unsynced.isEmpty()) {
       return false;
     }
     for (Watcher watcher : stream.watchers.values()) {

@@ -10,7 +10,7 @@ import java.util.List;
 final class ResponseFragmenter {
   private ResponseFragmenter() {}
 
-  /** A fragment with a single event may exceed the limit. All fragments except the last have the fragment flag set. */
+  /** A fragment with a single event may exceed the limit. The last one keeps the fragment flag of the response. */
   static List<WatchResponse> split(WatchResponse whole, long fragmentBytes) {
     if (whole.getSerializedSize() < fragmentBytes || whole.getEventsCount() < 2) {
       return List.of(whole);
@@ -30,7 +30,7 @@ final class ResponseFragmenter {
       fragment.addEvents(event);
       bytes += eventBytes;
     }
-    fragments.add(fragment.setFragment(false).build());
+    fragments.add(fragment.setFragment(whole.getFragment()).build());
     return fragments;
   }
 }

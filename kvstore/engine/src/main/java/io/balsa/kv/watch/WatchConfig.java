@@ -7,9 +7,8 @@ import java.time.Duration;
 /**
  * The settings of the watch hub. Immutable.
  *
- * @param historyRevisionsMax the maximum number of revisions in one response, because the objects of small events occupy
- *     much more memory than their encoded size
- * @param responseBytesMax the size limit of a response, which ends with the revision that reaches this size
+ * @param historyRowsMax the maximum number of events that one read of the history visits
+ * @param responseBytesMax the heap size of the events at which a response is full; it still has at least one revision
  * @param fragmentBytes the size from which a response is split into fragments, for watchers that support them
  * @param streamBufferBytesMax the maximum size of the responses buffered for a client; watchers whose live events don't
  *     fit into the buffer receive them from the history later
@@ -18,7 +17,7 @@ import java.time.Duration;
  * @param progressInterval the interval of progress notifications for idle watchers that requested them
  */
 public record WatchConfig(
-    int historyRevisionsMax,
+    int historyRowsMax,
     long responseBytesMax,
     long fragmentBytes,
     long streamBufferBytesMax,
@@ -30,7 +29,7 @@ public record WatchConfig(
   public static final WatchConfig DEFAULT = of(MemoryPlan.DEFAULT);
 
   public WatchConfig {
-    positive(historyRevisionsMax, "historyRevisionsMax");
+    positive(historyRowsMax, "historyRowsMax");
     positive(responseBytesMax, "responseBytesMax");
     positive(fragmentBytes, "fragmentBytes");
     positive(streamBufferBytesMax, "streamBufferBytesMax");
@@ -40,7 +39,12 @@ public record WatchConfig(
 
   public static WatchConfig of(MemoryPlan memory) {
     return new WatchConfig(
-        2000, MIB, 2 * MIB, MIB, memory.bytes(Part.WATCH_QUEUE), Duration.ofMinutes(10));
+        20_000, MIB, 2 * MIB, MIB, memory.bytes(Part.WATCH_QUEUE), Duration.ofMinutes(10));
+  }
+
+  /** Returns the maximum heap size of the events that the hub collects for all synced watchers. */
+  long pendingBytesMax() {
+    return 2 * responseBytesMax + liveQueueBytesMax / 2;
   }
 
   private static void positive(long value, String name) {
@@ -52,7 +56,7 @@ public record WatchConfig(
   /** Sets the fragment size as in etcd: the maximum request size plus 512 KiB. */
   public WatchConfig withMaxRequestBytes(long maxRequestBytes) {
     return new WatchConfig(
-        historyRevisionsMax,
+        historyRowsMax,
         responseBytesMax,
         maxRequestBytes + 512 * KIB,
         streamBufferBytesMax,
@@ -62,7 +66,7 @@ public record WatchConfig(
 
   public WatchConfig withProgressInterval(Duration interval) {
     return new WatchConfig(
-        historyRevisionsMax,
+        historyRowsMax,
         responseBytesMax,
         fragmentBytes,
         streamBufferBytesMax,

@@ -77,7 +77,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
     this.nanoClock = nanoClock;
     this.inbox = new HubInbox(config.liveQueueBytesMax(), () -> lane.execute(this::step));
     ProgressReporter progress = new ProgressReporter(headers, lane, nanoClock, inbox::wake);
-    this.core = new WatchDispatcher(source, config, headers, progress);
+    this.core = new WatchDispatcher(source, config, headers, progress, nanoClock);
     this.lane = lane;
   }
 
@@ -93,7 +93,7 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
 
   /** Creates a stream. The hub doesn't use the sink before {@link WatchStream#open} is called. */
   public WatchStream newStream(WatchSink sink) {
-    return new WatchStream(this, sink, config.streamBufferBytesMax(), new WatchMemory(memory));
+    return new WatchStream(this, sink, config.streamBufferBytesMax(), memory);
   }
 
   @Override
@@ -173,13 +173,13 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
   /** Runs one iteration of the event loop. Returns whether more history is ready to be read. */
   boolean runOnce() {
     HubInbox.Work work = inbox.take();
-    // Live events are dispatched before requests are processed. When the hub processes a request,
-    // it has therefore reached every revision that the client had seen before it sent the request.
-    core.dispatch(work.revisions(), work.appliedRevision());
+    // Live events are dispatched before requests are processed. Unless the feed is behind, a
+    // request therefore follows every revision that the client had seen before it sent the request.
+    boolean isBehind = core.live.dispatch(work.revisions(), work.appliedRevision());
     inbox.setLiveEnabled(true);
     work.requests().forEach(Runnable::run);
-    boolean busy = serveHistory();
-    inbox.setLiveEnabled(core.hasSyncedWatchers());
+    boolean busy = serveHistory() || isBehind;
+    inbox.setLiveEnabled(core.live.hasWatchers());
     core.sendProgressResponses();
     if (isProgressDue) {
       isProgressDue = false;
@@ -190,12 +190,12 @@ public final class WatchHub implements ApplyListener, AutoCloseable {
 
   private boolean serveHistory() {
     long startNanos = nanoClock.getAsLong();
-    boolean busy = core.serveNextStream();
+    boolean busy = core.history.serveNextStream();
     for (int reads = 1; busy && reads < HISTORY_READS_MAX; reads++) {
       if (nanoClock.getAsLong() - startNanos >= HISTORY_NANOS_MAX) {
         return true;
       }
-      busy = core.serveNextStream();
+      busy = core.history.serveNextStream();
     }
     return busy;
   }

@@ -1,16 +1,17 @@
 package io.balsa.kv.watch;
 
+import io.balsa.kv.model.ResultMemory;
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.rpc.ClientMemory;
 import io.balsa.kv.rpc.MemoryBudget;
+import io.balsa.kv.state.mvcc.RevisionEvents;
+import java.util.List;
 
 /** Counts the memory of a stream's watchers and unread responses. Confined to the hub's thread. */
 final class WatchMemory {
   /** The estimated heap size of a watcher without its keys. */
   private static final int WATCHER_BYTES = 400;
-
-  /** Up to this size, a stream's responses aren't counted, which saves the overhead for clients that read promptly. */
-  private static final long UNCOUNTED_BYTES = MemoryBudget.SMALL_BYTES;
 
   private final MemoryBudget responseBudget;
   private final MemoryBudget.Reservation responses;
@@ -19,11 +20,12 @@ final class WatchMemory {
   /** The maximum memory of the stream's watchers: half of the total, so that a single stream can't use all of it. */
   private final long streamBytesMax;
 
+  private final int copies;
   private long watcherBytes;
   private boolean isCounted;
-  private boolean awaitsHistory;
 
-  WatchMemory(ClientMemory memory) {
+  WatchMemory(ClientMemory memory, int copies) {
+    this.copies = copies;
     this.responseBudget = memory.responses();
     this.responses = memory.responses().open();
     this.watchers = memory.watches().open();
@@ -54,46 +56,37 @@ final class WatchMemory {
     return responseBudget.isFull();
   }
 
+  int copies() {
+    return copies;
+  }
+
+  /** Returns the memory that events need until the client has read them: their objects, and the sink's further copies. */
+  long sizeOf(List<Event> events) {
+    long bytes = RevisionEvents.sizeOf(events);
+    for (int i = 0; copies > 1 && i < events.size(); i++) {
+      bytes += (copies - 1L) * events.get(i).getSerializedSize();
+    }
+    return bytes;
+  }
+
+  /** Extends the memory of the stream's responses to this size, until {@link #countResponses} is called. */
+  boolean tryReserve(long bytes) {
+    if (bytes <= ResultMemory.UNCOUNTED_BYTES) {
+      return true;
+    }
+    isCounted = true;
+    return bytes <= responseBudget.bytesMax() && responses.tryExtend(bytes);
+  }
+
+  /** Sets the size of the stream's responses. A small size counts as part of the call, which saves the budget's lock. */
   void countResponses(long bytes) {
-    if (bytes > UNCOUNTED_BYTES) {
+    if (bytes > ResultMemory.UNCOUNTED_BYTES) {
       isCounted = true;
       responses.set(bytes);
-    } else if (isCounted && !awaitsHistory) {
+    } else if (isCounted) {
       isCounted = false;
       responses.set(0);
     }
-  }
-
-  /**
-   * Reserves memory for a history response. If there isn't enough, returns false and later calls {@code onAvailable},
-   * on any thread. The reservation is small, so that watchers don't wait for the large reads of other clients. The hub
-   * counts the actual size of the response after reading it.
-   */
-  boolean reserveHistory(Runnable onAvailable) {
-    if (awaitsHistory) {
-      return false;
-    }
-    isCounted = true;
-    boolean isExceeded = responseBudget.used() > responseBudget.bytesMax();
-    if (!isExceeded && responses.tryExtend(MemoryBudget.SMALL_BYTES)) {
-      return true;
-    }
-    awaitsHistory = true;
-    var unused = responses.exchange(MemoryBudget.SMALL_BYTES).thenRun(onAvailable);
-    return false;
-  }
-
-  /**
-   * Returns the size limit of the next history response. It is small while memory is scarce. Otherwise, slow watchers
-   * could use all of the memory until they have caught up, and large reads would wait for so long.
-   */
-  long historyBytesMax(long bytesMax) {
-    boolean isScarce = isShort() || responseBudget.used() > responseBudget.bytesMax() / 2;
-    return isScarce ? Math.min(bytesMax, MemoryBudget.SMALL_BYTES) : bytesMax;
-  }
-
-  void onHistoryReserved() {
-    awaitsHistory = false;
   }
 
   void close() {

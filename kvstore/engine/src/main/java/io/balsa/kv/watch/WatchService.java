@@ -50,6 +50,11 @@ public record WatchService(WatchHub hub, WatchAuthorizer authorizer) {
     }
 
     @Override
+    public int responseCopies() {
+      return call.memory().copies();
+    }
+
+    @Override
     public void send(WatchResponse response) {
       call.send(response);
     }

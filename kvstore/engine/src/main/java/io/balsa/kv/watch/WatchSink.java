@@ -15,6 +15,11 @@ public interface WatchSink {
    */
   boolean isReady();
 
+  /** Returns the memory that the sink needs for a response, as a multiple of its encoded size. Called on any thread. */
+  default int responseCopies() {
+    return 1;
+  }
+
   void send(WatchResponse response);
 
   /** Called when the stream can accept one more request. */

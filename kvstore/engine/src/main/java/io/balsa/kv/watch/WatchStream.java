@@ -1,12 +1,18 @@
 package io.balsa.kv.watch;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.rpc.ClientMemory;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,12 +29,23 @@ import org.slf4j.LoggerFactory;
  * are served from the history when the buffer is almost empty. While a stream has unsynced watchers, it accepts live
  * events only when the buffer is almost empty, so that synced watchers can't starve the unsynced ones. The client's
  * next request is read when the buffer has room for a response.
+ *
+ * <p>Nothing comes between the fragments of a response except the cancellation of their watch. etcd's client has one
+ * buffer for the fragments of a stream, and would lose events.
  */
 public final class WatchStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchStream.class);
 
   /** Below this size, the buffer is almost empty. Equals gRPC's default threshold for {@code isReady}. */
   private static final long LOW_WATER_BYTES = 32 << 10;
+
+  /** The heap size of a buffered response without its events. */
+  private static final long RESPONSE_BYTES = 200;
+
+  /** The number of deferred responses at which the stream stops reading requests. */
+  private static final int DEFERRED_MAX = 16;
+
+  private record Buffered(WatchResponse response, long memoryBytes) {}
 
   private final WatchHub hub;
   private final WatchSink sink;
@@ -39,13 +56,14 @@ public final class WatchStream {
 
   final Map<Long, Watcher> watchers = new LinkedHashMap<>();
 
-  /** Unsynced watchers in the order in which they are served. May contain watchers that have ended. */
-  final Deque<Watcher> unsynced = new ArrayDeque<>();
+  /** Unsynced watchers in the order in which they are served. */
+  final Set<Watcher> unsynced = new LinkedHashSet<>();
+
+  /** The memory for the next response of the first unsynced watcher. */
+  final ReadMemory readMemory;
 
   /** Whether the stream is in the hub's history queue. */
   boolean isScheduled;
-
-  int unsyncedCount;
 
   /** The revision at the latest progress request or response. No later progress response may be older. */
   long progressRevision;
@@ -53,18 +71,26 @@ public final class WatchStream {
   /** The time of the latest progress request. */
   long progressRequestNanos;
 
-  private final Deque<WatchResponse> outbox = new ArrayDeque<>();
+  private final Deque<Buffered> outbox = new ArrayDeque<>();
   private long outboxBytes;
+  private long outboxMemoryBytes;
 
-  /** The size of the responses that gRPC buffers because the client hasn't read them. */
+  /** The watcher whose last fragment is still to come. */
+  private @Nullable Watcher fragmenting;
+
+  /** The responses that wait for that fragment. They have no events. */
+  private final List<WatchResponse> deferred = new ArrayList<>();
+
+  /** The memory of the response that the sink buffers because the client hasn't read it. */
   private long unreadBytes;
 
   private boolean pullPending;
   private boolean isClosed;
   private long lastId = -1;
 
-  WatchStream(WatchHub hub, WatchSink sink, long bufferBytesMax, WatchMemory memory) {
-    this.memory = memory;
+  WatchStream(WatchHub hub, WatchSink sink, long bufferBytesMax, ClientMemory budgets) {
+    this.memory = new WatchMemory(budgets, sink.responseCopies());
+    this.readMemory = new ReadMemory(budgets.responses(), this::onReady);
     this.hub = hub;
     this.sink = sink;
     this.bufferBytesMax = bufferBytesMax;
@@ -130,35 +156,67 @@ public final class WatchStream {
 
   /** Returns the next watcher to serve from the history without removing it from the queue. */
   @Nullable Watcher firstUnsynced() {
-    Watcher first = unsynced.peek();
-    while (first != null && first.mode != Watcher.Mode.UNSYNCED) {
-      unsynced.remove();
-      first = unsynced.peek();
-    }
-    return first;
+    return unsynced.isEmpty() ? null : unsynced.iterator().next();
   }
 
-  /** Sends a response, or buffers it until the sink is ready. */
+  /** Sends a response without events, or buffers it until the sink is ready. */
   void send(WatchResponse response) {
-    if (isClosed) {
+    if (isBetweenFragments()) {
+      deferred.add(response);
+    } else {
+      buffer(response);
+      flush();
+    }
+  }
+
+  /** Sends the events or the cancellation of a watcher. */
+  void send(Watcher watcher, List<WatchResponse> responses) {
+    if (isBetweenFragments() && fragmenting != watcher) {
+      deferred.addAll(responses);
       return;
     }
-    outbox.add(response);
-    outboxBytes += response.getSerializedSize();
+    for (WatchResponse response : responses) {
+      buffer(response);
+      fragmenting = response.getFragment() ? watcher : null;
+    }
+    if (!isBetweenFragments() && !deferred.isEmpty()) {
+      deferred.forEach(this::buffer);
+      deferred.clear();
+    }
     flush();
+  }
+
+  boolean isBetweenFragments() {
+    return fragmenting != null;
+  }
+
+  private void buffer(WatchResponse response) {
+    if (!isClosed) {
+      long memoryBytes = RESPONSE_BYTES + memory.sizeOf(response.getEventsList());
+      outbox.add(new Buffered(response, memoryBytes));
+      outboxBytes += response.getSerializedSize();
+      outboxMemoryBytes += memoryBytes;
+    }
+  }
+
+  /** Reserves memory for a response that is sent next. Returns false if too little is free. */
+  boolean tryReserve(List<Event> events) {
+    return memory.tryReserve(
+        outboxMemoryBytes + unreadBytes + RESPONSE_BYTES + memory.sizeOf(events));
   }
 
   /** Sends buffered responses while the sink is ready. */
   void flush() {
     while (!isClosed && !outbox.isEmpty() && sink.isReady()) {
-      WatchResponse response = outbox.remove();
-      unreadBytes = response.getSerializedSize();
-      outboxBytes -= unreadBytes;
-      sink.send(response);
+      Buffered next = outbox.remove();
+      unreadBytes = next.memoryBytes();
+      outboxMemoryBytes -= unreadBytes;
+      outboxBytes -= next.response().getSerializedSize();
+      sink.send(next.response());
     }
     if (!isClosed) {
       unreadBytes = unreadBytes > 0 && sink.isReady() ? 0 : unreadBytes;
-      memory.countResponses(outboxBytes + unreadBytes);
+      memory.countResponses(outboxMemoryBytes + unreadBytes);
     }
     if (pullPending && hasRoom()) {
       pullPending = false;
@@ -173,7 +231,10 @@ public final class WatchStream {
   }
 
   boolean hasRoom() {
-    return !isClosed && outboxBytes < bufferBytesMax;
+    return !isClosed
+        && outboxBytes < bufferBytesMax
+        && deferred.size() < DEFERRED_MAX
+        && (outbox.isEmpty() || !memory.isShort());
   }
 
   /**
@@ -181,23 +242,22 @@ public final class WatchStream {
    * read without delay accept live events. Other streams read these events from the history later.
    */
   boolean hasRoomForLive() {
+    if (isClosed || isBetweenFragments()) {
+      return false;
+    }
     if (memory.isShort()) {
-      return !isClosed && outbox.isEmpty() && sink.isReady();
+      return outbox.isEmpty() && sink.isReady();
     }
-    return unsyncedCount > 0 ? hasRoomForHistory() : hasRoom();
+    return outboxBytes < (unsynced.isEmpty() ? bufferBytesMax : lowWaterBytes);
   }
 
-  /** Returns whether the buffer is almost empty. History is read for the stream only in this state. */
-  boolean hasRoomForHistory() {
-    return !isClosed && outboxBytes < lowWaterBytes;
-  }
-
-  /** Reserves memory for a history response. If it returns false, the stream is scheduled again later. */
-  boolean reserveHistory() {
-    if (memory.isShort() && !sink.isReady()) {
-      return false; // The stream is scheduled again when the sink is ready.
+  /** Returns whether the first unsynced watcher can be served. If it has to wait, a call of {@link #onReady} follows. */
+  boolean canReadHistory() {
+    if (unsynced.isEmpty() || readMemory.isWaiting()) {
+      return false;
     }
-    return memory.reserveHistory(() -> submit(core -> core.onHistoryMemory(this)));
+    boolean hasRoom = outboxBytes < lowWaterBytes && (!memory.isShort() || sink.isReady());
+    return hasRoom || readMemory.bytes() > 0;
   }
 
   WatchMemory memory() {
@@ -225,6 +285,8 @@ public final class WatchStream {
     }
     isClosed = true;
     memory.close();
+    readMemory.release();
+    deferred.clear();
     outbox.clear();
     outboxBytes = 0;
     unsynced.clear();

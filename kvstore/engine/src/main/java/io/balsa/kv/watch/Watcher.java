@@ -6,9 +6,10 @@ import io.balsa.kv.proto.Event;
 import io.balsa.kv.proto.WatchCreateRequest;
 import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.state.history.EventFilter.Selection;
 import io.balsa.raft.model.Bytes;
-import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A single watch of a {@link WatchStream}. Confined to the hub's thread. */
 final class Watcher {
@@ -47,8 +48,15 @@ final class Watcher {
    */
   long nextRevision;
 
-  /** Events of the current live batch; empty between batches. */
-  final List<Event> pending = new ArrayList<>();
+  /** The position in {@link #nextRevision} up to which fragments were sent. */
+  int nextSub;
+
+  /** The state of {@link #nextRevision} while it is assembled from several reads. */
+  @Nullable LargeRevision largeRevision;
+
+  // Owned by PendingEvents.
+  List<SharedEvent> pending = List.of();
+  long pendingBytes;
 
   /** Whether events were sent since the last progress notification. */
   boolean hasSentEvents;
@@ -82,13 +90,21 @@ final class Watcher {
     return new KeyRange(from, Bytes.wrap(request.getRangeEnd().toByteArray()));
   }
 
-  boolean accepts(Event event) {
-    return event.getType() == Event.EventType.DELETE ? deletes : puts;
+  boolean accepts(Event.EventType type) {
+    return type == Event.EventType.DELETE ? deletes : puts;
   }
 
-  /** Returns whether both watchers can share history reads: their ranges and {@code prev_kv} options are equal. */
+  Selection select(Bytes key, Event.EventType type) {
+    return accepts(type) && range.contains(key) ? Selection.event(prevKv) : Selection.NONE;
+  }
+
+  /** Returns whether both watchers can share history reads: their ranges and options are equal. */
   boolean hasSameReads(Watcher other) {
-    return prevKv == other.prevKv && fragment == other.fragment && range.equals(other.range);
+    return prevKv == other.prevKv
+        && fragment == other.fragment
+        && puts == other.puts
+        && deletes == other.deletes
+        && range.equals(other.range);
   }
 
   WatchResponse.Builder response() {

@@ -13,13 +13,10 @@ final class WatcherIndex {
   private final Map<Bytes, Set<Watcher>> byKey = new HashMap<>();
   private final IntervalTree<Watcher> byRange = new IntervalTree<>();
   private final Set<Watcher> all = new LinkedHashSet<>();
-  private int prevKvCount;
 
   void add(Watcher watcher) {
     KeyRange range = watcher.range;
-    if (all.add(watcher) && watcher.prevKv) {
-      prevKvCount++;
-    }
+    all.add(watcher);
     if (range.isSingle()) {
       byKey.computeIfAbsent(range.key(), key -> new LinkedHashSet<>()).add(watcher);
     } else {
@@ -29,9 +26,7 @@ final class WatcherIndex {
 
   void remove(Watcher watcher) {
     KeyRange range = watcher.range;
-    if (all.remove(watcher) && watcher.prevKv) {
-      prevKvCount--;
-    }
+    all.remove(watcher);
     if (range.isSingle()) {
       byKey.computeIfPresent(
           range.key(),
@@ -56,10 +51,6 @@ final class WatcherIndex {
 
   Set<Watcher> all() {
     return all;
-  }
-
-  boolean needsPrevKv() {
-    return prevKvCount > 0;
   }
 
   boolean isEmpty() {

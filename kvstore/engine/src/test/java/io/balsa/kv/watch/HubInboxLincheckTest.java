@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Tag("lincheck")
 public final class HubInboxLincheckTest {
   private static final List<Event> EVENTS = List.of(Event.getDefaultInstance());
-  private static final long REVISION_BYTES = HubInbox.sizeOf(new RevisionEvents(1, EVENTS));
+  private static final long REVISION_BYTES = RevisionEvents.sizeOf(EVENTS);
 
   private final AtomicInteger wakeUps = new AtomicInteger();
   private final AtomicInteger openRequests = new AtomicInteger();

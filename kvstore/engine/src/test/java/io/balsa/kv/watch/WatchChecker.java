@@ -70,6 +70,28 @@ public final class WatchChecker {
     }
   }
 
+  /** Checks two consecutive responses of a stream. etcd's client joins all fragments in one buffer, with the first header. */
+  public static void checkOrder(WatchResponse previous, WatchResponse next) {
+    boolean continues =
+        next.getWatchId() == previous.getWatchId()
+            && (next.getCanceled()
+                || next.getHeader().getRevision() == previous.getHeader().getRevision());
+    if (previous.getFragment() && !continues) {
+      throw new AssertionError("it interrupts the fragments of watch " + previous.getWatchId());
+    }
+  }
+
+  /** Checks that a revision may be refused, assuming that the objects of an event take at most 512 bytes. */
+  public void checkTooLarge(long revision, long memoryBytes) {
+    long bytes =
+        owedThrough(revision).stream()
+            .mapToLong(
+                event -> 512 + (request.getPrevKv() ? event : event.getKv()).getSerializedSize())
+            .sum();
+    check(!request.getFragment() && bytes > memoryBytes, "could have been sent", revision);
+    check(owedThrough(revision - 1).isEmpty(), "is refused before earlier events", revision);
+  }
+
   /** Checks that exactly the events up to a reported revision have been received. */
   public void onProgress(long revision) {
     check(received.isEmpty(), "is reported between two fragments", revision);

@@ -36,7 +36,7 @@ class WatchHubRandomTest {
   private static final int STEPS = 600;
 
   private static final WatchConfig SMALL =
-      new WatchConfig(7, 2000, 600, 3000, 20_000, Duration.ofNanos(50));
+      new WatchConfig(7, 2000, 600, 3000, 4000, Duration.ofNanos(50));
 
   @Test
   void everyWatcherReceivesEachMatchingEventOnce() {
@@ -241,7 +241,10 @@ class WatchHubRandomTest {
       Map<Long, List<Event>> history = new HashMap<>(Map.of(1L, List.of()));
       store.history().forEach(revision -> history.put(revision.revision(), revision.events()));
       Map<Long, WatchChecker> checkers = new HashMap<>();
+      WatchResponse previous = WatchResponse.getDefaultInstance();
       for (WatchResponse response : client.sink.responses) {
+        WatchChecker.checkOrder(previous, response);
+        previous = response;
         long id = response.getWatchId();
         if (id == -1) {
           progressCount++;

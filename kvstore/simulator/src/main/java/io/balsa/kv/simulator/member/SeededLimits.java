@@ -174,8 +174,8 @@ final class SeededLimits {
 
   private WatchConfig tuneWatch(WatchConfig usual) {
     return new WatchConfig(
-        (int) choose("watch revisions", usual.historyRevisionsMax(), 1, 5),
-        choose("watch response", usual.responseBytesMax(), 200),
+        (int) choose("watch rows", usual.historyRowsMax(), 1, 2, 5),
+        choose("watch response", usual.responseBytesMax(), 200, KIB),
         choose("watch fragment", usual.fragmentBytes(), 100, KIB),
         choose("watch buffer", usual.streamBufferBytesMax(), 300, 4 * KIB),
         choose("watch queue", usual.liveQueueBytesMax(), 300, 4 * KIB),

@@ -43,6 +43,11 @@ public final class GreedyWorkload implements Workload {
 
   private static final int BURSTS = 12;
 
+  private static final String BULK = "bulk/";
+
+  /** Together more than the smallest budget for responses. */
+  private static final int BULK_KEYS_MAX = 12;
+
   private final StoreRun run;
   private final SplittableRandom random;
   private final SimClient writer;
@@ -64,6 +69,7 @@ public final class GreedyWorkload implements Workload {
   @Override
   public void start() {
     write();
+    fillAndDelete(BULK_KEYS_MAX >> random.nextInt(2));
     run.every(400 * MILLI, this::burst);
   }
 
@@ -86,6 +92,32 @@ public final class GreedyWorkload implements Workload {
           }
           run.after(random.nextLong(reply.isOk() && puts < 5 ? MILLI : 200 * MILLI), this::write);
         });
+  }
+
+  /** Creates a large revision with a small request, while clients watch the previous values. */
+  private void fillAndDelete(int keys) {
+    if (run.isStopping()) {
+      return;
+    }
+    if (keys > 0) {
+      writer.call(
+          Rpc.PUT,
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8(BULK + keys))
+              .setValue(VALUE)
+              .build(),
+          Duration.ofSeconds(2),
+          reply ->
+              run.after(
+                  reply.isOk() ? MILLI : 200 * MILLI,
+                  () -> fillAndDelete(reply.isOk() ? keys - 1 : keys)));
+      return;
+    }
+    KeySpan bulk = KeySpan.ofPrefix(BULK);
+    for (int i = 0; i < 6; i++) {
+      watch(writer, bulk.watch().setPrevKv(true).setFragment(random.nextBoolean()), 2);
+    }
+    writer.call(Rpc.DELETE_RANGE, bulk.delete().build(), Duration.ofSeconds(2), reply -> {});
   }
 
   private static PutRequest put(int key, ByteString value) {

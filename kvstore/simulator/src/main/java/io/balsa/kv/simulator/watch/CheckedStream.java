@@ -37,12 +37,17 @@ final class CheckedStream {
 
   private boolean hasRequestedProgress;
 
+  private final long responseBytesMax;
+  private WatchResponse previous = WatchResponse.getDefaultInstance();
+
   /** @param revision the member's revision when it received the request */
   private record Creation(WatchCreateRequest request, long revision) {}
 
   CheckedStream(SimCall call, History history) {
     this.call = call;
     this.history = history;
+    this.responseBytesMax =
+        call.member().engine().orElseThrow().context().memory().responses().bytesMax();
     this.member = call.member().engine().orElseThrow().context().state().events();
   }
 
@@ -72,6 +77,9 @@ final class CheckedStream {
     long revision = response.getHeader().getRevision();
     long id = response.getWatchId();
     check(revision <= member.currentRevision(), "it is ahead of its member");
+    check(response.getSerializedSize() <= responseBytesMax, "it exceeds the member's memory");
+    WatchChecker.checkOrder(previous, response);
+    previous = response;
     if (response.getCreated()) {
       onCreated(creations.remove(), response);
     } else if (id == NO_WATCH) {
@@ -80,11 +88,19 @@ final class CheckedStream {
       progressOwed = revision >= progressOwed ? 0 : progressOwed;
     } else {
       check(watchers.containsKey(id), "there is no such watch");
-      Objects.requireNonNull(watchers.get(id)).onResponse(response);
+      WatchChecker watcher = Objects.requireNonNull(watchers.get(id));
+      if (isTooLarge(response)) {
+        watcher.checkTooLarge(response.getCompactRevision() - 1, responseBytesMax);
+      }
+      watcher.onResponse(response);
       if (response.getCanceled()) {
         onCanceled(id, response);
       }
     }
+  }
+
+  static boolean isTooLarge(WatchResponse response) {
+    return response.getCompactRevision() > 0 && !response.getCancelReason().isEmpty();
   }
 
   private void onCreated(Creation creation, WatchResponse response) {
@@ -110,7 +126,9 @@ final class CheckedStream {
     long compacted = response.getCompactRevision();
     boolean hasReason = cancellations.contains(id) || !response.getCancelReason().isEmpty();
     check(
-        compacted == 0 ? hasReason : compacted <= member.compactedRevision(),
+        compacted == 0
+            ? hasReason
+            : isTooLarge(response) || compacted <= member.compactedRevision(),
         "there is no reason to cancel the watch");
     watchers.remove(id);
     startRevisions.remove(id);

@@ -55,7 +55,9 @@ public final class WatchOracle implements Workload, CallOracle {
   }
 
   private static String kind(WatchResponse response) {
-    if (response.getCanceled()) {
+    if (CheckedStream.isTooLarge(response)) {
+      return "watch too large";
+    } else if (response.getCanceled()) {
       return response.getCompactRevision() > 0 ? "watch compacted" : "watch cancelled";
     } else if (response.getEventsCount() > 0) {
       return response.getFragment() ? "watch fragment" : "watch events";

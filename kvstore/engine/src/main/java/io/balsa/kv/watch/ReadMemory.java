@@ -1,0 +1,73 @@
+package io.balsa.kv.watch;
+
+import io.balsa.kv.rpc.MemoryBudget;
+import java.util.concurrent.CompletableFuture;
+
+/** The memory for a stream's next response from the history. Confined to the hub's lane. */
+final class ReadMemory {
+  private final MemoryBudget budget;
+  private final Runnable onGranted;
+  private MemoryBudget.Reservation reservation;
+  private CompletableFuture<Void> granted = CompletableFuture.completedFuture(null);
+
+  /** The size that is reserved or awaited. */
+  private long bytes;
+
+  /** @param onGranted called on any thread when a wait ends */
+  ReadMemory(MemoryBudget budget, Runnable onGranted) {
+    this.budget = budget;
+    this.onGranted = onGranted;
+    this.reservation = budget.open();
+  }
+
+  /**
+   * Reserves memory for a batch of unknown size, like {@link #reserve}. Takes less than wanted once half of the budget is
+   * in use. Otherwise, watchers would wait for large reads, and large reads for slow watchers.
+   */
+  boolean reserveUpTo(long wanted) {
+    long plenty = Math.min(wanted, budget.bytesMax() / 2 - budget.used());
+    return (plenty > MemoryBudget.SMALL_BYTES && tryExtend(plenty))
+        || reserve(Math.min(wanted, MemoryBudget.SMALL_BYTES));
+  }
+
+  /** Reserves at least this size. Returns false if it must wait, and holds no memory meanwhile. */
+  boolean reserve(long total) {
+    if (tryExtend(total)) {
+      return true;
+    }
+    bytes = total;
+    granted = reservation.exchange(total);
+    var unused = granted.thenRun(onGranted);
+    return false;
+  }
+
+  private boolean tryExtend(long total) {
+    boolean isExtended = reservation.tryExtend(total);
+    if (isExtended) {
+      bytes = Math.max(bytes, total);
+    }
+    return isExtended;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  long bytesMax() {
+    return budget.bytesMax();
+  }
+
+  boolean isWaiting() {
+    return !granted.isDone();
+  }
+
+  /** Frees the memory, or stops waiting for it. */
+  void release() {
+    if (bytes > 0) {
+      reservation.close();
+      reservation = budget.open();
+      granted = CompletableFuture.completedFuture(null);
+      bytes = 0;
+    }
+  }
+}
