@@ -37,7 +37,7 @@ final class WatchPosition {
     }
   }
 
-  /** Advances past events or a progress notification. Returns the new part; empty if all events are repetitions. */
+  /** Advances past events or a progress notification. Returns the new part; empty for a repeated fragment. */
   synchronized Optional<WatchResponse> advance(WatchResponse response) {
     List<Event> events = response.getEventsList();
     int repeated = 0;
@@ -56,9 +56,13 @@ final class WatchPosition {
       return Optional.of(response);
     }
     List<Event> fresh = events.subList(repeated, events.size());
-    return fresh.isEmpty()
-        ? Optional.empty()
-        : Optional.of(response.toBuilder().clearEvents().addAllEvents(fresh).build());
+    WatchResponse.Builder rest = response.toBuilder().clearEvents().addAllEvents(fresh);
+    if (fresh.isEmpty()) {
+      if (response.getFragment()) { return Optional.empty(); }
+      // The listener waits for the last fragment. Without events, its header reports progress.
+      rest.getHeaderBuilder().setRevision(revision - 1);
+    }
+    return Optional.of(rest.build());
   }
 
   private void moveTo(long next) {
