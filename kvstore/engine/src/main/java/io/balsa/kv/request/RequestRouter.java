@@ -1,5 +1,7 @@
 package io.balsa.kv.request;
 
+import io.balsa.kv.model.SpaceCost;
+import java.util.concurrent.atomic.AtomicReference;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.CommandCodec;
@@ -36,6 +38,9 @@ public final class RequestRouter implements AutoCloseable {
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(5);
   private static final Duration MAX_BACKOFF = Duration.ofMillis(100);
 
+  /** The pause of a command that waits for the {@link ValueCopyLimit}. */
+  private static final Duration COPY_PAUSE = Duration.ofMillis(20);
+
   /** The maximum difference in size between a client's transaction and its events, which a standby cluster receives. */
   private static final int FOLLOWED_OVERHEAD_BYTES = 32 * 1024;
 
@@ -51,6 +56,7 @@ public final class RequestRouter implements AutoCloseable {
   private final LongAdder pending;
   private final LongAdder failed;
   private final AdmissionControl admission;
+  private final ValueCopyLimit valueCopies;
 
   /**
    * @param requestBytesMax the maximum size of an encoded command
@@ -77,6 +83,7 @@ public final class RequestRouter implements AutoCloseable {
     this.pending = new LongAdder();
     this.failed = new LongAdder();
     this.admission = command -> AdmissionControl.admitted();
+ this.valueCopies = new ValueCopyLimit(this::readBarrier);
   }
 
   private RequestRouter(RequestRouter other, AdmissionControl admission) {
@@ -89,6 +96,7 @@ public final class RequestRouter implements AutoCloseable {
     this.pending = other.pending;
     this.failed = other.failed;
     this.admission = admission;
+ this.valueCopies = other.valueCopies;
   }
 
   /** Returns a router that checks each command before proposing it. Closing either router closes both. */
@@ -120,6 +128,20 @@ public final class RequestRouter implements AutoCloseable {
     if (encoded.size() > limits.requestBytesMax() + overhead) {
       return CompletableFuture.failedFuture(KvError.REQUEST_TOO_LARGE.exception());
     }
+    long copies = SpaceCost.ofPuts(command, put -> put.getIgnoreValue() ? 1 : 0);
+    if (copies == 0) { return admit(command, encoded, response); }
+    AtomicReference<CompletableFuture<T>> latest = new AtomicReference<>();
+    CompletableFuture<T> result = retrying(COPY_PAUSE, () -> {
+      CompletableFuture<T> attempt = valueCopies.tryPropose(copies, () -> admit(command, encoded, response));
+      latest.set(attempt);
+      return attempt;
+    });
+    // A cancelled call ends the retries of its proposal too.
+    var unused = result.whenComplete((value, failure) -> Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
+    return result;
+  }
+
+  private <T> CompletableFuture<T> admit(KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
     CompletableFuture<Optional<KvError>> check = admission.check(command);
     // Nearly all checks are complete, and then need no further future.
     return check.isDone() && !check.isCompletedExceptionally()

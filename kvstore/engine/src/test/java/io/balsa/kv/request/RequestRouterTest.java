@@ -99,6 +99,32 @@ final class RequestRouterTest {
   }
 
   @Test
+  void putsThatCopyValuesWaitUntilEarlierOnesAreApplied() throws Exception {
+    KvCommand.Builder copy = putOf(0);
+    copy.getPutBuilder().setIgnoreValue(true);
+    CompletableFuture<Outcome<KvResult>> backlog = new CompletableFuture<>();
+    for (int i = 0; i < ValueCopyLimit.COPIES_MAX; i++) {
+      replica.answers.add(backlog);
+      assertThat(router.propose(copy)).isNotDone();
+    }
+    CompletableFuture<Long> applied = new CompletableFuture<>();
+    replica.barriers.add(applied);
+    for (int i = 0; i < 3; i++) {
+      replica.answers.add(committed());
+    }
+
+    CompletableFuture<KvResult> beforeTimeout = router.propose(copy);
+    backlog.complete(new Outcome.Unknown<>());
+    CompletableFuture<KvResult> afterTimeout = router.propose(copy);
+    assertThat(replica.proposals).hasValue(ValueCopyLimit.COPIES_MAX);
+    assertThat(propose()).as("an ordinary put").isCompletedWithValue(DONE);
+
+    applied.complete(7L);
+    assertThat(beforeTimeout.get(20, TimeUnit.SECONDS)).isSameAs(DONE);
+    assertThat(afterTimeout.get(20, TimeUnit.SECONDS)).isSameAs(DONE);
+  }
+
+  @Test
   void permanentRejectionIsReportedWithoutRetry() {
     replica.answers.add(rejected(RejectReason.OVERLOADED));
     failsWith(KvError.TOO_MANY_REQUESTS, propose());
