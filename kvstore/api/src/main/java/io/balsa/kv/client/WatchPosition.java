@@ -58,7 +58,9 @@ final class WatchPosition {
     List<Event> fresh = events.subList(repeated, events.size());
     WatchResponse.Builder rest = response.toBuilder().clearEvents().addAllEvents(fresh);
     if (fresh.isEmpty()) {
-      if (response.getFragment()) { return Optional.empty(); }
+      if (response.getFragment()) {
+        return Optional.empty();
+      }
       // The listener waits for the last fragment. Without events, its header reports progress.
       rest.getHeaderBuilder().setRevision(revision - 1);
     }

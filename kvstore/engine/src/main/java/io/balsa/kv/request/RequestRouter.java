@@ -1,12 +1,11 @@
 package io.balsa.kv.request;
 
-import io.balsa.kv.model.SpaceCost;
-import java.util.concurrent.atomic.AtomicReference;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.state.KvResult;
@@ -22,6 +21,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -83,7 +83,7 @@ public final class RequestRouter implements AutoCloseable {
     this.pending = new LongAdder();
     this.failed = new LongAdder();
     this.admission = command -> AdmissionControl.admitted();
- this.valueCopies = new ValueCopyLimit(this::readBarrier);
+    this.valueCopies = new ValueCopyLimit(this::readBarrier);
   }
 
   private RequestRouter(RequestRouter other, AdmissionControl admission) {
@@ -96,7 +96,7 @@ public final class RequestRouter implements AutoCloseable {
     this.pending = other.pending;
     this.failed = other.failed;
     this.admission = admission;
- this.valueCopies = other.valueCopies;
+    this.valueCopies = other.valueCopies;
   }
 
   /** Returns a router that checks each command before proposing it. Closing either router closes both. */
@@ -129,19 +129,29 @@ public final class RequestRouter implements AutoCloseable {
       return CompletableFuture.failedFuture(KvError.REQUEST_TOO_LARGE.exception());
     }
     long copies = SpaceCost.ofPuts(command, put -> put.getIgnoreValue() ? 1 : 0);
-    if (copies == 0) { return admit(command, encoded, response); }
+    if (copies == 0) {
+      return admit(command, encoded, response);
+    }
     AtomicReference<CompletableFuture<T>> latest = new AtomicReference<>();
-    CompletableFuture<T> result = retrying(COPY_PAUSE, () -> {
-      CompletableFuture<T> attempt = valueCopies.tryPropose(copies, () -> admit(command, encoded, response));
-      latest.set(attempt);
-      return attempt;
-    });
+    CompletableFuture<T> result =
+        retrying(
+            COPY_PAUSE,
+            () -> {
+              CompletableFuture<T> attempt =
+                  valueCopies.tryPropose(copies, () -> admit(command, encoded, response));
+              latest.set(attempt);
+              return attempt;
+            });
     // A cancelled call ends the retries of its proposal too.
-    var unused = result.whenComplete((value, failure) -> Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
+    var unused =
+        result.whenComplete(
+            (value, failure) ->
+                Optional.ofNullable(latest.get()).ifPresent(attempt -> attempt.cancel(false)));
     return result;
   }
 
-  private <T> CompletableFuture<T> admit(KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
+  private <T> CompletableFuture<T> admit(
+      KvCommand.Builder command, Bytes encoded, Function<KvResult, T> response) {
     CompletableFuture<Optional<KvError>> check = admission.check(command);
     // Nearly all checks are complete, and then need no further future.
     return check.isDone() && !check.isCompletedExceptionally()

@@ -37,7 +37,9 @@ final class ValueCopyLimit {
     } catch (RuntimeException e) {
       proposal = CompletableFuture.failedFuture(e);
     }
-    var unused = proposal.whenComplete((result, failure) -> onEnd(copies, failure == null || isRefusal(failure)));
+    var unused =
+        proposal.whenComplete(
+            (result, failure) -> onEnd(copies, failure == null || isRefusal(failure)));
     return proposal;
   }
 
@@ -48,7 +50,8 @@ final class ValueCopyLimit {
   private void releaseUnknown() {
     long copies = unknown.getAndSet(0);
     if (copies > 0) {
-      var unused = readBarrier.get().whenComplete((passed, failure) -> onEnd(copies, failure == null));
+      var unused =
+          readBarrier.get().whenComplete((passed, failure) -> onEnd(copies, failure == null));
     }
   }
 

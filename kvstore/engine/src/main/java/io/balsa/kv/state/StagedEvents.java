@@ -65,7 +65,9 @@ final class StagedEvents {
   }
 
   private static void replay(int sub, Event event, MvccWriter writer) {
-    writer.replay(sub, event.getType() == Event.EventType.DELETE, event.getKv());
+    // A source that has lost writes may create a key that exists here.
+    writer.replay(
+        sub, event.getType() == Event.EventType.DELETE, event.getKv(), /* isNew= */ false);
   }
 
   private static Event decode(byte[] row) {

@@ -80,7 +80,7 @@ public final class StateImporter implements AutoCloseable {
   public void addEvent(HistoryPosition position, boolean isDelete, KeyValue event) {
     MvccWriter writer =
         new MvccWriter(rows, position.revision() - 1, -1, EVENT_BYTES_MAX, Stamp.NONE);
-    writer.replay(position.sub(), isDelete, event);
+    writer.replay(position.sub(), isDelete, event, !isDelete && event.getVersion() == 1);
     writtenBytes += writer.writtenBytes();
   }
 

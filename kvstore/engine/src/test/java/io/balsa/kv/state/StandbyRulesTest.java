@@ -126,6 +126,30 @@ final class StandbyRulesTest {
     assertThat(machine.leases().all()).extracting(LeaseRecord::id).containsExactly(7L);
   }
 
+  /** A source that was restored from an older backup sends events that contradict the standby's keys. */
+  @Test
+  void keyThatIsCreatedTwiceLeavesItsFirstLease() {
+    FollowedRevision.Builder attach = revision(2, 2, 1).toBuilder();
+    attach.getEventsBuilder(0).getKvBuilder().setLease(7);
+    follow(attach.build(), revision(3, 3, 1));
+    assertThat(machine.leases().keys(7)).isEmpty();
+  }
+
+  @Test
+  void transactionReadsKeyWhoseCreationWasNeverFollowed() {
+    follow(piece(0, "other"), revision(3, 2, 2));
+    followed(FollowedChanges.newBuilder().setPromoteAt(3));
+    KvCommand.Builder command = KvCommand.newBuilder();
+    command
+        .getTxnBuilder()
+        .addSuccess(KvFixture.putOp("other", "x"))
+        .addSuccessBuilder()
+        .getRequestRangeBuilder()
+        .setKey(KvFixture.bytes("followed"))
+        .setRevision(2);
+    assertThat(apply(command)).isNotInstanceOf(KvError.class);
+  }
+
   @Test
   void delayedUsersDoNotReplaceNewerOnes() {
     for (long revision : new long[] {9, 5}) {

@@ -139,8 +139,10 @@ public final class MvccWriter {
    * Writes an event of another store as the {@code sub}-th change of this revision. The create revision and the version
    * are those of the other store. They can't be derived from the previous version, because earlier events may have been
    * compacted there.
+   *
+   * @param isNew whether the key is known not to exist, which saves a lookup
    */
-  public void replay(int sub, boolean isDelete, KeyValue event) {
+  public void replay(int sub, boolean isDelete, KeyValue event, boolean isNew) {
     Invariant.check(sub >= changes, "change %d of revision %d is repeated", sub, newRevision);
     changes = sub;
     ByteString key = event.getKey();
@@ -148,7 +150,6 @@ public final class MvccWriter {
       addEvent(append(EventRow.revisionOnly(), null), null);
       return;
     }
-    boolean isNew = !isDelete && event.getVersion() == 1;
     VersionRow prev = isNew ? null : reader().latest(key);
     if (!isDelete) {
       long create = event.getCreateRevision();

@@ -113,6 +113,9 @@ public record VersionRow(
     EventRow event = EventRow.readHeader(rows, current);
     while (current.revision() > revision) {
       current = event.prev();
+      if (current.isNone()) {
+        return null; // A standby has followed an update of a key that it lacked.
+      }
       event = EventRow.readHeader(rows, current);
     }
     return new VersionRow(current, event.create(), event.version(), event.lease(), null);
