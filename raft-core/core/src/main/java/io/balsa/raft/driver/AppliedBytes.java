@@ -6,7 +6,7 @@ import java.util.Deque;
 
 /**
  * The size of a log's applied entries, which is exact at a few marks. The core's estimates aren't enough for a limit, because they are
- * coarse for old entries. Not thread-safe.
+ * coarse for old entries. Thread-safe.
  */
 final class AppliedBytes {
   /** The size of all entries through an index. */
@@ -26,7 +26,7 @@ final class AppliedBytes {
   }
 
   /** Counts the next entry, and sets a mark if the previous one is at least {@code spacingBytes} away. */
-  void add(Entry entry, long spacingBytes) {
+  synchronized void add(Entry entry, long spacingBytes) {
     if (totalBytes - marks.getLast().totalBytes() >= spacingBytes) {
       marks.add(new Mark(lastIndex, totalBytes));
     }
@@ -35,17 +35,17 @@ final class AppliedBytes {
   }
 
   /** Returns the size of the entries that weren't forgotten. */
-  long bytes() {
+  synchronized long bytes() {
     return totalBytes - marks.getFirst().totalBytes();
   }
 
   /** Returns the lowest known index after which the entries have at most this size. */
-  long indexKeeping(long bytesMax) {
+  synchronized long indexKeeping(long bytesMax) {
     return markKeeping(bytesMax).index();
   }
 
   /** Forgets the entries through {@link #indexKeeping}, and returns that index. */
-  long trimTo(long bytesMax) {
+  synchronized long trimTo(long bytesMax) {
     Mark first = markKeeping(bytesMax);
     marks.removeIf(mark -> mark.index() <= first.index());
     marks.addFirst(first);

@@ -212,6 +212,7 @@ public final class GroupDriver<R> {
     boolean isLower = bytesMax < applier.compaction().bytesMax();
     applier.compaction().setBytesMax(bytesMax);
     if (isLower) {
+      applier.compaction().removeDurableExcess();
       applier.takeSnapshot(new CompletableFuture<>());
     }
   }

@@ -56,8 +56,11 @@ final class LogCompaction {
   /** See {@link io.balsa.raft.model.RaftConfig.Builder#logBytesMax}. */
   private volatile long bytesMax;
 
-  /** Accessed only on the apply thread. */
-  private AppliedBytes applied;
+  /** Changed only on the apply thread. */
+  private volatile AppliedBytes applied;
+
+  /** The last entry of the latest snapshot or flush that has completed since the start. */
+  private volatile long durableIndex;
 
   // The last entries that the next compaction removes for bytesMax: normally, and while a follower
   // recovers.
@@ -92,6 +95,13 @@ final class LogCompaction {
   /** Thread-safe. */
   void setBytesMax(long bytes) {
     bytesMax = bytes;
+  }
+
+  /** Removes the excess entries that need no new snapshot or flush, for which a full disk has no room. Thread-safe. */
+  void removeDurableExcess() {
+    long durable = durableIndex;
+    long through = Math.min(durable, applied.indexKeeping(bytesMax / 2));
+    inbox.accept(new Input.SnapshotTaken(durable, through, through));
   }
 
   boolean isDue(long appliedIndex) {
@@ -202,6 +212,7 @@ final class LogCompaction {
     long kept = Math.max(host.config().keepEntries(), entriesInKeepBytes);
     long through = Math.min(index, Math.max(excessThrough, index - kept));
     inbox.accept(new Input.SnapshotTaken(index, through, requiredThrough));
+    durableIndex = index;
     long nanos = host.now() - startNanos;
     metrics.report(to -> to.onSnapshotTaken(nanos));
     requests.onDurable(index);

@@ -50,6 +50,21 @@ final class LogLimitTest {
     }
   }
 
+  /** On a full disk, the flush needs the space that the log frees. */
+  @Test
+  void lowerLimitFreesFlushedEntriesWithoutAnotherFlush() {
+    try (TestCluster cluster = new TestCluster(CONFIG, ListMachine.Durable::new)) {
+      Member leader = cluster.leader();
+      commit(cluster, leader, 10);
+      leader.node.takeSnapshot().join();
+      cluster.commit(leader, COMMAND.repeat(3));
+      synchronized (leader.machine) {
+        leader.node.limitLog(1_000);
+        cluster.await("only the unflushed entry", () -> entries(leader) == 1);
+      }
+    }
+  }
+
   @Test
   void entriesFromBeforeARestartCount() {
     try (TestCluster cluster = new TestCluster(CONFIG, ListMachine.Durable::new)) {
