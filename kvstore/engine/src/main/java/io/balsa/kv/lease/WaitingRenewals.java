@@ -6,11 +6,11 @@ import io.balsa.kv.request.Replica;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.raft.NodeStatus;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -36,13 +36,17 @@ final class WaitingRenewals {
   private final Listener lessor;
   private final ApplyBacklog backlog = new ApplyBacklog();
 
-  /** In the order of their arrival. Guarded by its own monitor. */
-  private final Set<Renewal> waiting = new LinkedHashSet<>();
+  /** In the order of their arrival, each with the {@link #period} in which it arrived. Guarded by its own monitor. */
+  private final Map<Renewal, Long> waiting = new LinkedHashMap<>();
 
-  // The work that was unfinished at an earlier tick: the last entry of the log, and the oldest
-  // renewal.
+  /** The number of ticks that have returned true. Guarded by {@link #waiting}. */
+  private long period;
+
+  /** Whether a tick of this period has found the state machine not to be behind. */
+  private boolean hasCaughtUp;
+
+  /** The last entry of the log at the latest tick at which the state machine wasn't behind. */
   private long timedIndex;
-  private @Nullable Renewal timedRenewal;
 
   private volatile boolean isBehind;
   private boolean isInRound;
@@ -79,7 +83,7 @@ final class WaitingRenewals {
       return;
     }
     synchronized (waiting) {
-      waiting.add(renewal);
+      waiting.put(renewal, period);
     }
     var unused =
         renewal
@@ -96,7 +100,7 @@ final class WaitingRenewals {
   }
 
   /**
-   * Returns whether all renewals can succeed: the work of the previous tick is done. Starts a round if necessary.
+   * Returns whether all renewals can succeed: all work from before the last such tick is done. Starts a round if necessary.
    *
    * @param awaitsCheckpoint whether a renewal waits for the commit of a checkpoint
    */
@@ -110,25 +114,34 @@ final class WaitingRenewals {
               renewal ->
                   renewal.admitted().completeExceptionally(KvError.LEADER_CHANGED.exception()));
     }
-    Renewal oldest;
-    synchronized (waiting) {
-      oldest = waiting.isEmpty() ? null : waiting.iterator().next();
-    }
+
     // The timed entry may have been truncated.
     isBehind = status.appliedIndex() < Math.min(timedIndex, status.lastIndex());
-    boolean isWaiting = timedRenewal != null && !timedRenewal.admitted().isDone();
-    timedRenewal = oldest;
+
     if (!isBehind) {
       timedIndex = status.lastIndex();
-    } else if (oldest != null || awaitsCheckpoint) {
+      hasCaughtUp = true;
+    } else if (awaitsCheckpoint || !snapshot().isEmpty()) {
       startRound();
     }
-    return !isBehind && !isWaiting;
+    return hasCaughtUp && tryEndPeriod();
+  }
+
+  /** Starts the next period, unless a renewal from an earlier one still waits. */
+  private boolean tryEndPeriod() {
+    synchronized (waiting) {
+      if (!waiting.isEmpty() && waiting.values().iterator().next() < period) {
+        return false;
+      }
+      period++;
+    }
+    hasCaughtUp = false;
+    return true;
   }
 
   private List<Renewal> snapshot() {
     synchronized (waiting) {
-      return List.copyOf(waiting);
+      return List.copyOf(waiting.keySet());
     }
   }
 

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -116,6 +117,40 @@ class LongCommandTest {
   }
 
   @Test
+  void slowQueueOfPermissionChecksDoesNotCountAgainstALease() {
+    Queue<CompletableFuture<Void>> checks = new ArrayDeque<>();
+    Supplier<CompletableFuture<Void>> queued =
+        () -> {
+          CompletableFuture<Void> check = new CompletableFuture<>();
+          checks.add(check);
+          return check;
+        };
+    for (int i = 0; i < 100; i++) {
+      var unused = lessor.renew(8, "", queued);
+    }
+    CompletableFuture<Long> last = lessor.renew(7, "", queued);
+    while (!checks.isEmpty()) {
+      tick();
+      checks.remove().complete(null);
+    }
+    assertThat(last).isCompletedWithValue(10L);
+  }
+
+  @Test
+  void leaseEndsAlthoughACommandOrARenewalIsLateAtEachTick() {
+    for (int i = 0; i < 60; i++) {
+      CompletableFuture<Void> check = new CompletableFuture<>();
+      var unused = lessor.renew(8, "", () -> check);
+      tick();
+      log.holdApply(false);
+      beginLongCommand();
+      tick();
+      check.complete(null);
+    }
+    assertThat(state.leases().lookup(7)).isEmpty();
+  }
+
+  @Test
   void newLeaderClearsAnUnappliedDeadlineBeforeItAnswers() {
     lead();
     beginLongCommand();
@@ -165,10 +200,14 @@ class LongCommandTest {
 
   private void advance(int seconds) {
     for (long ticks = Duration.ofSeconds(seconds).dividedBy(CONFIG.tick()); ticks > 0; ticks--) {
-      nanos += CONFIG.tick().toNanos();
-      lane.add(lessor::tick);
-      runLane();
+      tick();
     }
+  }
+
+  private void tick() {
+    nanos += CONFIG.tick().toNanos();
+    lane.add(lessor::tick);
+    runLane();
   }
 
   private void runLane() {
