@@ -111,10 +111,18 @@ public final class DiskMonitor {
     return Optional.of(KvError.NO_SPACE);
   }
 
-  /** Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started. */
-  void measure() {
+  /**
+   * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
+   *
+   * @param deletionBytes the space that deleting all keys needs. It counts as used, because a committed deletion that doesn't fit would
+   *     stop all members, and the compaction that frees space could never follow
+   */
+  void measure(long deletionBytes) {
     plan = currentPlan();
-    long usable = volumes.stream().mapToLong(Volume::usableBytes).min().orElseThrow();
+    long usable =
+        Math.max(
+            0,
+            Math.min(volumes.get(0).usableBytes() - deletionBytes, volumes.get(1).usableBytes()));
     headroomBytes = usable - plan.reserveBytes();
     setPressure(usable < plan.pressureBytes(isUnderPressure), usable);
     node.limitLog(plan.logBytes(isUnderPressure));
@@ -158,7 +166,7 @@ public final class DiskMonitor {
   private void setShort(boolean shortage, long usableBytes) {
     if (shortage && !isShort) {
       LOG.warn(
-          "this member's disk is nearly full: {} MiB are free, and the reserve is {} MiB. Free up disk space, or the member will fall behind",
+          "this member's disk is nearly full: {} MiB are free besides the room for deletions, and the reserve is {} MiB. Free up disk space, or the member will fall behind",
           usableBytes >> 20,
           plan.reserveBytes() >> 20);
     } else if (isShort && !shortage) {

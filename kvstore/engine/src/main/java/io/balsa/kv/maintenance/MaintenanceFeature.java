@@ -5,6 +5,7 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +19,12 @@ public final class MaintenanceFeature implements Feature {
   private final DiskMonitor disk;
   private final SpaceReclaimer reclaimer;
   private final SnapshotStreams snapshots;
+  private final StateSpace space;
   private final RaftRuntime.Lane measuring;
+
+  /** Never waits for a disk. Without its measurements, the admitted commands would add up to a false alarm. */
+  private final RaftRuntime.Lane counting;
+
   private final Duration comparisonPause;
   private final ConsistencyChecker checker;
   private final MaintenanceService service;
@@ -37,6 +43,8 @@ public final class MaintenanceFeature implements Feature {
       BiConsumer<MemberId, Duration> roundTrips) {
     this.quota = quota;
     this.disk = disk;
+    this.space = context.state().space();
+    this.counting = context.runtime().lane("kv-quota");
     this.measuring = context.runtime().lane("kv-space");
     this.reclaimer = new SpaceReclaimer(context.runtime(), context.state().space(), disk);
     this.snapshots = new SnapshotStreams(context.runtime(), context.state(), context.members());
@@ -55,13 +63,13 @@ public final class MaintenanceFeature implements Feature {
   public void start() {
     checker.start(comparisonPause);
     reclaimer.start();
-    disk.measure();
+    disk.measure(space.deletionBytes());
+    counting.repeat(MEASUREMENT_INTERVAL, quota::measure);
     measuring.repeat(MEASUREMENT_INTERVAL, this::measure);
   }
 
   private void measure() {
-    quota.measure();
-    disk.measure();
+    disk.measure(space.deletionBytes());
     snapshots.releaseSpace(disk.isUnderPressure());
   }
 
@@ -73,6 +81,7 @@ public final class MaintenanceFeature implements Feature {
   @Override
   public void close() {
     try (service) {
+      counting.close();
       measuring.close();
     }
   }

@@ -96,7 +96,7 @@ public final class QuotaEnforcer {
 
   private boolean admit(long cost) {
     long admitted = admittedBytes.addAndGet(cost);
-    if (config.isWithinQuota(measuredWrittenBytes - state.space().removedBytes() + admitted)) {
+    if (config.isWithinQuota(measuredWrittenBytes - state.space().releasedBytes() + admitted)) {
       return true;
     }
     admittedBytes.addAndGet(-cost);
@@ -105,7 +105,7 @@ public final class QuotaEnforcer {
 
   /** Measures the store, and updates the alarms. Called periodically, by one thread at a time, after the node has started. */
   void measure() {
-    long bytes = state.space().liveBytes();
+    long bytes = usedBytes();
     admittedBytes.set(0); // First, because the new size includes these commands.
     measuredWrittenBytes = state.applied().writtenBytes();
     if (config.manualDisarm()) {
@@ -133,18 +133,22 @@ public final class QuotaEnforcer {
     }
   }
 
+  private long usedBytes() {
+    return state.applied().writtenBytes() - state.space().releasedBytes();
+  }
+
   private long compacted() {
     return state.applied().compacted();
   }
 
   private CompletableFuture<Void> disarm(Alarm alarm) {
-    if (!config.hasHeadroom(state.space().liveBytes())) {
+    if (!config.hasHeadroom(usedBytes())) {
       return CompletableFuture.completedFuture(null);
     }
     LOG.info(
         "disarming the NOSPACE alarm of {}: the store uses {} bytes (quota {})",
         new MemberId(alarm.memberId()),
-        state.space().liveBytes(),
+        usedBytes(),
         quotaBytes());
     return report(alarm.memberId(), false);
   }
@@ -170,7 +174,7 @@ public final class QuotaEnforcer {
     }
     LOG.warn(
         "raising the NOSPACE alarm: the store uses {} bytes (quota {}); to free space, delete keys and compact the history; {}",
-        state.space().liveBytes(),
+        usedBytes(),
         quotaBytes(),
         traffic.describeWrites());
     return report(self.value(), true);

@@ -104,7 +104,7 @@ public final class StateImporter implements AutoCloseable {
             continued.orElse(EntryId.ZERO), revision, compacted, hash, writtenBytes);
     rows.put(Tables.STATE, state.encode());
     if (removedBefore >= 0) {
-      rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore, 0));
+      rows.put(Tables.HISTORY_REMOVED, Compactor.encode(removedBefore, 0, 0));
     }
     store.write(rows.writes());
     store.flush();

@@ -12,18 +12,32 @@ import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.raft.failpoint.Failpoints;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The live and dead bytes of the state, and the freeing of the dead ones. The sizes are those of the history's uncompressed rows, which
  * contain every key and value. Thread-safe. All methods throw {@link io.balsa.raft.model.NodeStoppedException} once the state is closed.
  */
 public final class StateSpace {
+  /**
+   * A deletion repeats a key in an event, an index row and a tombstone, and its attachment to a lease in an undo row and two tombstones.
+   * Two more copies cover the other fields of these rows.
+   */
+  private static final int COPIES_PER_DELETION = 5;
+
+  private static final List<RowRange> KEY_TABLES =
+      Stream.of(Tables.allLatest(), Tables.allAttached())
+          .map(table -> new RowRange(table.fromKey(), table.toKey()))
+          .toList();
+
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final Compactor compactor;
 
   /** The live and dead bytes at the latest measurement. */
   private volatile long storedBytes;
+
+  private volatile long deletionBytes;
 
   /** The value of {@link #removedBytes} before the history was last rewritten. */
   private volatile long reclaimedBytes;
@@ -49,6 +63,19 @@ public final class StateSpace {
     return compactor.removedBytes();
   }
 
+  /**
+   * The written bytes that no longer count against the quota: the removed history, and the deletions in the compacted revision. Only the
+   * compaction of a later revision removes these, which a full store couldn't create. Never blocks.
+   */
+  public long releasedBytes() {
+    return compactor.removedBytes() + compactor.keptDeletionBytes();
+  }
+
+  /** The estimated disk space that a deletion of all keys would add, at the latest {@link #measure}. Never blocks. */
+  public long deletionBytes() {
+    return deletionBytes;
+  }
+
   /** Whether {@link #liveBytes} includes no compacted history. Never blocks. */
   public boolean isSettled() {
     return compactor.isUpToDate();
@@ -59,9 +86,10 @@ public final class StateSpace {
     return store.sizeBytes();
   }
 
-  /** Updates {@link #totalBytes}. May block. */
+  /** Updates {@link #totalBytes} and {@link #deletionBytes}. May block. */
   public void measure() {
     storedBytes = store.appendOnlyBytes();
+    deletionBytes = COPIES_PER_DELETION * store.keyBytes(KEY_TABLES);
   }
 
   /** Frees the space of all deleted rows by rewriting all files. Blocks, while reads and writes continue. */

@@ -154,6 +154,26 @@ class QuotaEnforcerTest {
     done(put("again"));
   }
 
+  /** No further revision can follow, so no later compaction could remove the deletions. */
+  @Test
+  void storeFullOfKeysWithoutValuesRecoversWithOneDeletionAndOneCompaction() {
+    QuotaEnforcer enforcer = enforcer(10_000, false);
+    for (int round = 0; round < 3; round++) {
+      for (int i = 0; !noSpaceRaised(); i++) {
+        assertThat(i).as("keys within the quota").isLessThan(300);
+        done(
+            KvCommand.newBuilder()
+                .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + i))));
+        enforcer.measure();
+      }
+      done(delete());
+      done(compact());
+      while (state.compactStep()) {}
+      enforcer.measure();
+      assertThat(enforcer.refusal(put("again"))).isEmpty();
+    }
+  }
+
   @Test
   void alarmStaysWhileTheStoreIsJustBelowTheQuota() {
     QuotaEnforcer enforcer = fill(50_000);

@@ -8,6 +8,7 @@ import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.proto.CompactionRequest;
 import io.balsa.kv.proto.DeleteRangeRequest;
+import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.command.KvCommand;
@@ -23,6 +24,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Reclaiming the disk space of deleted rows. */
 class ReclaimTest {
@@ -80,6 +83,37 @@ class ReclaimTest {
       space.reclaimExcess(new DiskPlan(4 << 20, Long.MAX_VALUE), false);
       assertThat(space.totalBytes()).isLessThan(20_000);
       assertThat(space.fileBytes()).isLessThan(200_000);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 7", "200, 0", "200, 7"})
+  void deletionOfAllKeysFitsIntoItsEstimate(int randomKeyBytes, long lease) {
+    try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
+      apply(
+          machine,
+          KvCommand.newBuilder().setLeaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60)));
+      Random random = new Random(5);
+      byte[] suffix = new byte[randomKeyBytes];
+      for (int i = 0; i < 10_000; i++) {
+        random.nextBytes(suffix);
+        ByteString key = ByteString.copyFromUtf8("k" + i).concat(ByteString.copyFrom(suffix));
+        apply(
+            machine,
+            KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(key).setLease(lease)));
+      }
+      StateSpace space = machine.space();
+      space.reclaimAll();
+      long before = space.fileBytes();
+      long estimate = space.deletionBytes();
+      apply(
+          machine,
+          KvCommand.newBuilder()
+              .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO)));
+      var unused = machine.flush();
+      assertThat(space.fileBytes() - before).isBetween(estimate / 4, estimate);
+      space.reclaimAll();
+      assertThat(space.deletionBytes()).isLessThan(estimate / 10);
     }
   }
 

@@ -59,6 +59,12 @@ public final class Compactor {
   /** The size of all events that were ever removed. Stored with {@link #removedBefore}. */
   private volatile long removedBytes;
 
+  /** See {@link #keptDeletionBytes()}. Stored with {@link #removedBefore}. */
+  private volatile long keptDeletionBytes;
+
+  /** The position after a step, and the new value of {@link #keptDeletionBytes}. */
+  private record Step(HistoryPosition next, long keptDeletionBytes) {}
+
   /** The position at which the scan continues. */
   private HistoryPosition resumeAt = HistoryPosition.NONE;
 
@@ -84,9 +90,11 @@ public final class Compactor {
 
   /** Reloads the progress of the removal from the store. */
   synchronized void reload() {
-    removedBytes = publisher.read(now -> removedBytes(now.snapshot()));
+    removedBytes = publisher.read(now -> storedSize(now.snapshot(), 1));
     removedBefore = publisher.read(now -> removedBefore(now.snapshot()));
     isFinished = removedBefore >= publisher.state().compacted();
+    // An unfinished scan is repeated, and counts the deletions again.
+    keptDeletionBytes = isFinished ? publisher.read(now -> storedSize(now.snapshot(), 2)) : 0;
     hashes.clear();
     scanTarget = removedBefore;
     resumeAt = startOf(removedBefore);
@@ -189,32 +197,40 @@ public final class Compactor {
     }
     scanTarget = now.state().compacted();
     StoreWrites writes = new StoreWrites();
-    HistoryPosition next = collectDeletions(rows, writes);
+    Step step = collectDeletions(rows, writes);
+    HistoryPosition next = step.next();
     long removed = Math.max(removedBefore, next.revision() - 1);
     long bytes = removedBytes + deletedEventBytes(writes);
-    writes.put(Tables.HISTORY_REMOVED, encode(removed, bytes));
+    writes.put(Tables.HISTORY_REMOVED, encode(removed, bytes, step.keptDeletionBytes()));
     store.write(writes);
     removedBytes = bytes;
+    keptDeletionBytes = step.keptDeletionBytes();
     resumeAt = next;
     removedBefore = removed;
     isFinished = removed >= scanTarget;
     return scanTarget;
   }
 
-  /** Adds the deletions of one step, and returns the position at which the scan continues. */
-  private HistoryPosition collectDeletions(OrderedReader rows, StoreWrites writes) {
+  /** Adds the deletions of one step. */
+  private Step collectDeletions(OrderedReader rows, StoreWrites writes) {
+    long kept = keptDeletionBytes;
     Span span = Tables.log(resumeAt.revision(), resumeAt.sub(), scanTarget);
     try (StoreCursor cursor = rows.uncachedCursor(span.fromKey(), span.toKey())) {
       for (int scanned = 0; cursor.next(); scanned++) {
         HistoryPosition at = Tables.logPosition(cursor.key());
         if (scanned == config.scanRows() || writes.bytes() >= STEP_BYTES_MAX) {
-          return at;
+          return new Step(at, kept);
         }
         EventRow header = EventRow.decodeHeader(cursor.valuePrefix(EventRow.HEADER_BYTES));
-        addDeletions(at, header.isIndexed() ? EventRow.decode(cursor.value()) : header, writes);
+        byte[] row = header.isIndexed() ? cursor.value() : Tables.EMPTY_VALUE;
+        addDeletions(at, header.isIndexed() ? EventRow.decode(row) : header, writes);
+        if (header.isDelete()) {
+          // A scan first removes the deletions that the previous one has kept.
+          kept = at.revision() == scanTarget ? kept + row.length : Math.max(0, kept - row.length);
+        }
       }
     }
-    return startOf(scanTarget + 1);
+    return new Step(startOf(scanTarget + 1), kept);
   }
 
   /** @param event an indexed event must contain its key */
@@ -253,9 +269,14 @@ public final class Compactor {
     return removedBytes;
   }
 
-  private static long removedBytes(OrderedReader rows) {
+  /** Returns the size of the deletions in the compacted revision itself, which only a later compaction removes. Doesn't wait for a step. */
+  public long keptDeletionBytes() {
+    return keptDeletionBytes;
+  }
+
+  private static long storedSize(OrderedReader rows, int field) {
     byte[] row = rows.get(Tables.HISTORY_REMOVED);
-    return row == null ? 0 : ByteBuffer.wrap(row).getLong(Long.BYTES);
+    return row == null ? 0 : ByteBuffer.wrap(row).getLong(field * Long.BYTES);
   }
 
   /** Returns a future that completes when the history before a revision is removed. Doesn't wait for a step. */
@@ -270,8 +291,12 @@ public final class Compactor {
   }
 
   /** Returns the row {@link Tables#HISTORY_REMOVED}. */
-  public static byte[] encode(long revision, long removedBytes) {
-    return ByteBuffer.allocate(2 * Long.BYTES).putLong(revision).putLong(removedBytes).array();
+  public static byte[] encode(long revision, long removedBytes, long keptDeletionBytes) {
+    return ByteBuffer.allocate(3 * Long.BYTES)
+        .putLong(revision)
+        .putLong(removedBytes)
+        .putLong(keptDeletionBytes)
+        .array();
   }
 
   /** Returns the revision before which history is removed; -1 before the first compaction. */

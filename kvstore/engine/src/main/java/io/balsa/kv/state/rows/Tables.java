@@ -27,7 +27,7 @@ public final class Tables {
    *   'M' | 'd'                                    ->  DowngradeInfo, while a downgrade is enabled
    *   'M' | 's'                                    ->  applied entry, revision, compacted revision    (AppliedStateRow)
    *   'M' | 'f'                                    ->  StandbyPosition: this is a standby cluster, which follows another one
-   *   'M' | 'h'                                    ->  the revision before which history is removed (8) | the size of all removed events (8)
+   *   'M' | 'h'                                    ->  the revision before which history is removed (8) | the sizes of all removed events (8) and of kept deletions (8)
    *   'M' | 'u'                                    ->  empty; exists while a batch is partly written  (UndoLog)
    *   'Z' | the key of another row                 ->  that row before the partly written batch       (UndoLog)
    *
@@ -211,6 +211,10 @@ public final class Tables {
 
   static byte[] lease(long id) {
     return withId(LEASES, id);
+  }
+
+  public static Span allAttached() {
+    return table(ATTACHED);
   }
 
   public static Span allLeases() {

@@ -58,6 +58,11 @@ public interface OrderedStore extends AutoCloseable {
   /** The uncompressed size of the append-only table's values, including deleted ones that aren't reclaimed yet. May block. */
   long appendOnlyBytes();
 
+  /** Estimates the space that the rows of these ranges, outside the append-only table, would take in files without long values. May block. */
+  default long keyBytes(List<RowRange> ranges) {
+    return 0;
+  }
+
   /** The memory that cached parts of files occupy, in bytes. */
   long cacheBytes();
 

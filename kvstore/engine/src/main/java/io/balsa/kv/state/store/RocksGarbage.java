@@ -8,8 +8,11 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 
 /**
  * Measures the deleted rows that a database still contains. RocksDB drops them only when further writes cause a compaction. Until then,
@@ -46,7 +49,7 @@ final class RocksGarbage {
 
   /** @param version changes whenever the column family's files do */
   private record FileTotals(
-      long version, long rows, long tombstones, long valueBytes, long fileBytes) {}
+      long version, long rows, long tombstones, long keyBytes, long valueBytes, long fileBytes) {}
 
   RocksGarbage(RocksDB db, ColumnFamilies columns) {
     this.db = db;
@@ -96,6 +99,21 @@ final class RocksGarbage {
         + property(columns.appendOnly(), "rocksdb.cur-size-all-mem-tables");
   }
 
+  /** See {@link OrderedStore#keyBytes}. Takes the lower of two bounds: the compressed rows, and all uncompressed keys. */
+  long keyBytes(List<RowRange> ranges) {
+    return Math.min(
+        ranges.stream().mapToLong(this::fileBytes).sum(), files(columns.general()).keyBytes());
+  }
+
+  private long fileBytes(RowRange range) {
+    try (Slice from = new Slice(range.fromKey());
+        Slice to = new Slice(range.toKey())) {
+      return db.getApproximateSizes(
+              columns.general(), List.of(new Range(from, to)), SizeApproximationFlag.INCLUDE_FILES)[
+          0];
+    }
+  }
+
   private FileTotals files(ColumnFamilyHandle column) {
     long version = property(column, "rocksdb.current-super-version-number");
     FileTotals known = totals.get(column);
@@ -111,6 +129,7 @@ final class RocksGarbage {
               version,
               sum.applyAsLong("num_entries"),
               sum.applyAsLong("num_deletions"),
+              sum.applyAsLong("raw_key_size"),
               sum.applyAsLong("raw_value_size"),
               sum.applyAsLong("data_size"));
       totals.put(column, read);

@@ -123,6 +123,11 @@ public final class RocksStore implements OrderedStore {
   }
 
   @Override
+  public long keyBytes(List<RowRange> ranges) {
+    return database.call(active -> active.garbage().keyBytes(ranges));
+  }
+
+  @Override
   public long appendOnlyBytes() {
     return database.call(active -> active.garbage().appendOnlyBytes());
   }
