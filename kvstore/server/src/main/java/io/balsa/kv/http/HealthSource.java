@@ -1,7 +1,7 @@
 package io.balsa.kv.http;
 
 import io.balsa.kv.proto.AlarmType;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,7 @@ package io.balsa.kv.http;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AlarmType;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.ArrayList;

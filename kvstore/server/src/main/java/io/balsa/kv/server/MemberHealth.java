@@ -6,7 +6,7 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -22,7 +22,6 @@ import io.balsa.kv.state.StateFiles;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;
@@ -271,7 +270,7 @@ public final class MemberRestorer {
       }
       disk.force(path);
     } else {
-      try (DiskFile file = disk.open(path, Disk.Access.READ)) {
+      try (Disk.File file = disk.open(path, Disk.Access.READ)) {
         file.force();
       }
     }

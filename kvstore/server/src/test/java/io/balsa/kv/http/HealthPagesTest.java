@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.rpc.MemoryBudget;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

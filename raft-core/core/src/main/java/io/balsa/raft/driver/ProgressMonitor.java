@@ -1,8 +1,8 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.model.Stall;
-import io.balsa.raft.model.Stall.Kind;
+import io.balsa.raft.model.Role.Stall;
+import io.balsa.raft.model.Role.Stall.Kind;
 import io.balsa.raft.protocol.RaftCore;
 import java.time.Duration;
 import java.util.Optional;

@@ -5,7 +5,6 @@ import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Header;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.invariant.InvariantViolation;
@@ -139,7 +138,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   private SnapshotMeta metaOf(Path file, GroupId group) throws IOException {
-    try (DiskFile opened = disk.open(file, Disk.Access.READ)) {
+    try (Disk.File opened = disk.open(file, Disk.Access.READ)) {
       Header header = readHeader(file, group, stream(opened));
       checkSize(opened, header);
       return header.meta();
@@ -190,8 +189,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   /** Keeps the newer of two partial snapshots, unless its transfer was interrupted while it copied the older one. */
   private void keepBetterPartial(GroupId group) throws IOException {
     boolean isCopy;
-    try (DiskFile older = disk.open(partialFile(group), Disk.Access.READ);
-        DiskFile newer = disk.open(incomingFile(group), Disk.Access.READ)) {
+    try (Disk.File older = disk.open(partialFile(group), Disk.Access.READ);
+        Disk.File newer = disk.open(incomingFile(group), Disk.Access.READ)) {
       isCopy =
           newer.size() < older.size()
               && SnapshotLayout.readHeader(stream(newer))
@@ -292,7 +291,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     return directory.resolve(group.value() + ".partial");
   }
 
-  private static DataInputStream stream(DiskFile file) {
+  private static DataInputStream stream(Disk.File file) {
     return new DataInputStream(
         new BufferedInputStream(FileStreams.input(file), SnapshotLayout.CHUNK_BYTES_MAX));
   }
@@ -310,7 +309,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   /** Detects a truncated file before the state machine starts to restore it. */
-  private static void checkSize(DiskFile file, Header header) throws IOException {
+  private static void checkSize(Disk.File file, Header header) throws IOException {
     long trailerAt = file.size() - SnapshotLayout.TRAILER_BYTES;
     if (trailerAt < header.sizeBytes()) {
       throw SnapshotLayout.damaged("is truncated at offset " + file.size());
@@ -353,7 +352,7 @@ public final class FileSnapshotStore implements SnapshotStore {
 
     private void begin() {
       try {
-        DiskFile file = disk.open(path, Disk.Access.TRUNCATE);
+        Disk.File file = disk.open(path, Disk.Access.TRUNCATE);
         try {
           output = new SnapshotOutput(file, storeId, group, meta);
         } catch (IOException | RuntimeException e) {

@@ -3,7 +3,7 @@ package io.balsa.raft.file;
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.failpoint.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
-import io.balsa.raft.file.disk.DiskFile;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 
 /** Writes one snapshot file. After an {@link IOException}, only {@link #close} may be called. Not thread-safe. */
 final class SnapshotOutput implements Closeable {
-  private final DiskFile file;
+  private final Disk.File file;
   private final DataOutputStream out;
   private final int headerBytes;
   private final int headerCrc;
@@ -28,7 +28,8 @@ final class SnapshotOutput implements Closeable {
   private long bytes;
 
   /** Writes the header to an empty file. {@link #close} closes the file. */
-  SnapshotOutput(DiskFile file, long storeId, GroupId group, SnapshotMeta meta) throws IOException {
+  SnapshotOutput(Disk.File file, long storeId, GroupId group, SnapshotMeta meta)
+      throws IOException {
     this.file = file;
     this.out =
         new DataOutputStream(

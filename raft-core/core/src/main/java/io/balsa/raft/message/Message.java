@@ -150,7 +150,7 @@ public sealed interface Message {
    *
    * @param quiescent whether the follower expects no further heartbeats
    * @param lagging whether the follower would delay requests as the leader: it is restoring a snapshot, is far behind in
-   *     applying entries, or is or just was {@linkplain io.balsa.raft.model.Stall stalled}
+   *     applying entries, or is or just was {@linkplain io.balsa.raft.model.Role.Stall stalled}
    * @param version the version of the follower's state machine, or {@link #NO_VERSION}
    */
   record HeartbeatResponse(

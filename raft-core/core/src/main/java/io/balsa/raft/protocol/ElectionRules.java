@@ -7,7 +7,7 @@ import io.balsa.raft.message.Message.VoteRequest;
 import io.balsa.raft.message.Message.VoteResponse;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;

@@ -2,7 +2,7 @@ package io.balsa.raft.protocol;
 
 import io.balsa.raft.message.Message.TimeoutNow;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Transfer;
 import io.balsa.raft.protocol.replication.Progress;

@@ -1,6 +1,6 @@
 package io.balsa.raft.protocol;
 
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.log.PendingWrites;
 import java.time.Duration;
 import java.util.Optional;

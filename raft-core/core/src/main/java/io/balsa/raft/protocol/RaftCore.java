@@ -28,7 +28,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role;
-import io.balsa.raft.model.Stall;
+import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.protocol.RoleState.CandidateState;
 import io.balsa.raft.protocol.RoleState.FollowerState;
 import io.balsa.raft.protocol.RoleState.LeaderState;

@@ -1,7 +1,6 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.Bytes;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -28,7 +27,7 @@ record DirectoryStore(Disk disk, Path root) implements ObjectStore {
     // Two leaders can write the same object at the same time.
     Path temporary = root.resolve(name + "." + UUID.randomUUID() + ".tmp");
     try {
-      try (DiskFile file = disk.open(temporary, Disk.Access.TRUNCATE)) {
+      try (Disk.File file = disk.open(temporary, Disk.Access.TRUNCATE)) {
         file.writeFully(content.asByteBuffer(), 0);
         file.force();
       }

@@ -4,7 +4,6 @@ import io.balsa.kv.maintenance.snapshot.SnapshotEncoder.Origin;
 import io.balsa.kv.state.KvStateConfig;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -176,7 +175,7 @@ public final class SnapshotArchive implements SavedState {
   public void extractDatabase(Disk disk, Path directory) throws IOException {
     for (Item item : database) {
       Path target = directory.resolve(item.name().substring(SnapshotEncoder.DIRECTORY.length()));
-      try (DiskFile out = disk.open(target, Disk.Access.TRUNCATE)) {
+      try (Disk.File out = disk.open(target, Disk.Access.TRUNCATE)) {
         copy(item, out);
         out.force();
       }
@@ -187,7 +186,7 @@ public final class SnapshotArchive implements SavedState {
     }
   }
 
-  private void copy(Item item, DiskFile out) throws IOException {
+  private void copy(Item item, Disk.File out) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, item.bytes()));
     for (long copied = 0; copied < item.bytes(); copied += buffer.limit()) {
       buffer.clear().limit((int) Math.min(BUFFER_BYTES, item.bytes() - copied));

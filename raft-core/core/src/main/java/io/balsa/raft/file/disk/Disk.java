@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
  * A file system. Thread-safe.
  *
  * <p>All changes survive a crash of the process, but only flushed changes are certain to survive a power failure.
- * {@link DiskFile#force} flushes the content of a file, and {@link #force} flushes the names in a directory. Of the
+ * {@link File#force} flushes the content of a file, and {@link #force} flushes the names in a directory. Of the
  * changes that weren't flushed, any subset may survive.
  */
 public interface Disk {
@@ -43,7 +43,7 @@ public interface Disk {
     return new SystemDisk(false);
   }
 
-  DiskFile open(Path file, Access access) throws IOException;
+  File open(Path file, Access access) throws IOException;
 
   /** Returns whether the file or directory exists. Throws an exception if an I/O error prevents the check. */
   boolean exists(Path file) throws IOException;
@@ -94,7 +94,7 @@ public interface Disk {
 
   /** Reads a small file completely. */
   default byte[] read(Path file) throws IOException {
-    try (DiskFile opened = open(file, Access.READ)) {
+    try (File opened = open(file, Access.READ)) {
       ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(opened.size()));
       opened.readFully(content, 0);
       return Arrays.copyOf(content.array(), content.position());
@@ -107,11 +107,45 @@ public interface Disk {
    */
   default void replace(Path directory, String name, byte[] content) throws IOException {
     Path temporary = directory.resolve(name + ".tmp");
-    try (DiskFile file = open(temporary, Access.TRUNCATE)) {
+    try (File file = open(temporary, Access.TRUNCATE)) {
       file.writeFully(ByteBuffer.wrap(content), 0);
       file.force();
     }
     rename(temporary, directory.resolve(name));
     force(directory);
+  }
+
+  /** An open file. Several threads may read concurrently, but only one thread at a time may write. */
+  interface File extends Closeable {
+
+    /** Reads at least one byte, unless the buffer is full. Returns the number of bytes, or -1 at the end of the file. */
+    int read(ByteBuffer into, long offset) throws IOException;
+
+    /** Writes at least one byte, and returns the number of bytes written. */
+    int write(ByteBuffer from, long offset) throws IOException;
+
+    /** Makes the content and size durable. Don't retry after an exception: the retry could succeed despite lost data. */
+    void force() throws IOException;
+
+    long size() throws IOException;
+
+    /** Fills the buffer, or reads to the end of the file. */
+    default void readFully(ByteBuffer into, long offset) throws IOException {
+      long at = offset;
+      while (into.hasRemaining()) {
+        int count = read(into, at);
+        if (count < 0) {
+          return;
+        }
+        at += count;
+      }
+    }
+
+    default void writeFully(ByteBuffer from, long offset) throws IOException {
+      long at = offset;
+      while (from.hasRemaining()) {
+        at += write(from, at);
+      }
+    }
   }
 }

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 record SystemDisk(boolean flushes) implements Disk {
 
   @Override
-  public DiskFile open(Path file, Access access) throws IOException {
+  public Disk.File open(Path file, Access access) throws IOException {
     Set<OpenOption> options =
         switch (access) {
           case READ -> Set.of(StandardOpenOption.READ);
@@ -40,7 +40,7 @@ record SystemDisk(boolean flushes) implements Disk {
     return new SystemFile(PrivateFiles.open(file, options), flushes);
   }
 
-  private record SystemFile(FileChannel channel, boolean flushes) implements DiskFile {
+  private record SystemFile(FileChannel channel, boolean flushes) implements Disk.File {
     @Override
     public int read(ByteBuffer into, long offset) throws IOException {
       return channel.read(into, offset);

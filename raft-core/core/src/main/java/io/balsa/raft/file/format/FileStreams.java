@@ -1,6 +1,6 @@
 package io.balsa.raft.file.format;
 
-import io.balsa.raft.file.disk.DiskFile;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -10,19 +10,19 @@ import java.nio.ByteBuffer;
 public final class FileStreams {
   private FileStreams() {}
 
-  public static InputStream input(DiskFile file) {
+  public static InputStream input(Disk.File file) {
     return new Input(file);
   }
 
-  public static OutputStream output(DiskFile file) {
+  public static OutputStream output(Disk.File file) {
     return new Output(file);
   }
 
   private static final class Input extends InputStream {
-    private final DiskFile file;
+    private final Disk.File file;
     private long offset;
 
-    Input(DiskFile file) {
+    Input(Disk.File file) {
       this.file = file;
     }
 
@@ -53,10 +53,10 @@ public final class FileStreams {
   }
 
   private static final class Output extends OutputStream {
-    private final DiskFile file;
+    private final Disk.File file;
     private long offset;
 
-    Output(DiskFile file) {
+    Output(Disk.File file) {
       this.file = file;
     }
 

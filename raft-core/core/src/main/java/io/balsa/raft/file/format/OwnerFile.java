@@ -3,7 +3,6 @@ package io.balsa.raft.file.format;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.StorageException;
@@ -51,7 +50,7 @@ public final class OwnerFile {
   /** Returns nothing if the file is damaged. The log itself is complete without it. */
   private static Optional<String> read(Disk disk, Path path) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
-    try (DiskFile file = disk.open(path, Disk.Access.READ)) {
+    try (Disk.File file = disk.open(path, Disk.Access.READ)) {
       file.readFully(bytes, 0);
     }
     String text = new String(bytes.array(), 0, bytes.position(), ISO_8859_1);

@@ -1,7 +1,6 @@
 package io.balsa.raft.file.format;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
@@ -102,7 +101,7 @@ public final class StoreFormatFile {
 
   private static Optional<Matcher> parse(Disk disk, Path path) throws IOException {
     String text;
-    try (DiskFile file = disk.open(path, Disk.Access.READ)) {
+    try (Disk.File file = disk.open(path, Disk.Access.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
       file.readFully(bytes, 0);
       text = new String(bytes.array(), 0, bytes.position(), StandardCharsets.ISO_8859_1);
@@ -147,7 +146,7 @@ public final class StoreFormatFile {
   private void write(Path path, Disk.Access access) throws IOException {
     String text = String.format("%s, format %d, id %016x", kind.name(), kind.format(), id);
     String line = String.format("%s, checksum %08x\n", text, checksum(text));
-    try (DiskFile file = disk.open(path, access)) {
+    try (Disk.File file = disk.open(path, access)) {
       file.writeFully(ByteBuffer.wrap(line.getBytes(StandardCharsets.ISO_8859_1)), 0);
       file.force();
     }

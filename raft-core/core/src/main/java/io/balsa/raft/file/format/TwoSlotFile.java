@@ -1,7 +1,6 @@
 package io.balsa.raft.file.format;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,12 +27,12 @@ public final class TwoSlotFile implements AutoCloseable {
   }
 
   private final Path path;
-  private final DiskFile file;
+  private final Disk.File file;
   private final Layout layout;
   private final ByteBuffer slot;
   private int currentSlot;
 
-  private TwoSlotFile(Path path, DiskFile file, Layout layout) {
+  private TwoSlotFile(Path path, Disk.File file, Layout layout) {
     this.path = path;
     this.file = file;
     this.layout = layout;

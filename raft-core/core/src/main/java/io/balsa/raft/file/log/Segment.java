@@ -1,7 +1,6 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +35,7 @@ final class Segment {
   private static final long MAGIC = 0x42414c53414c4f47L; // "BALSALOG"
 
   private final Path path;
-  private final DiskFile file;
+  private final Disk.File file;
   private final long storeId;
   private final long number;
   private long headEnd;
@@ -44,7 +43,7 @@ final class Segment {
   /** The reference count: one for the store, and one for each active reader. At 0, the file is closed. */
   private final AtomicInteger users = new AtomicInteger(1);
 
-  private Segment(Path path, DiskFile file, long storeId, long number) {
+  private Segment(Path path, Disk.File file, long storeId, long number) {
     this.path = path;
     this.file = file;
     this.storeId = storeId;
@@ -56,7 +55,7 @@ final class Segment {
   }
 
   /** Creates a segment in a preallocated file, without writing to it. */
-  static Segment create(Path path, DiskFile file, long storeId, long number) {
+  static Segment create(Path path, Disk.File file, long storeId, long number) {
     return new Segment(path, file, storeId, number);
   }
 
@@ -77,7 +76,7 @@ final class Segment {
 
   static Segment open(Disk disk, Path path, long storeId, long number) {
     try {
-      DiskFile file = disk.open(path, Disk.Access.WRITE);
+      Disk.File file = disk.open(path, Disk.Access.WRITE);
       return new Segment(path, file, storeId, number);
     } catch (IOException e) {
       throw new StorageException("can't open " + path + ": " + e, e);
@@ -192,7 +191,7 @@ final class Segment {
   }
 
   /** Releases the file for reuse, unless a reader is still using it. Remove the segment from the store's map first. */
-  Optional<DiskFile> retire() {
+  Optional<Disk.File> retire() {
     return users.compareAndSet(1, 0) ? Optional.of(file) : Optional.empty();
   }
 

@@ -1,7 +1,6 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,7 +34,7 @@ final class SegmentPreallocator implements AutoCloseable {
   private CompletableFuture<PreparedFile> next;
 
   /** A preallocated file and its temporary name. The file contains zeros or obsolete records. */
-  record PreparedFile(Path path, DiskFile file) {}
+  record PreparedFile(Path path, Disk.File file) {}
 
   SegmentPreallocator(Disk disk, Path directory, long segmentBytes) {
     this.disk = disk;
@@ -73,7 +72,7 @@ final class SegmentPreallocator implements AutoCloseable {
     if (!room || segment.size() != segmentBytes) {
       return false;
     }
-    Optional<DiskFile> file = segment.retire();
+    Optional<Disk.File> file = segment.retire();
     if (file.isEmpty()) {
       return false;
     }
@@ -125,9 +124,9 @@ final class SegmentPreallocator implements AutoCloseable {
         () -> new PreparedFile(path, fill(bytes)), disk.background());
   }
 
-  private DiskFile fill(long bytes) {
+  private Disk.File fill(long bytes) {
     try {
-      DiskFile file = disk.open(path, Disk.Access.TRUNCATE);
+      Disk.File file = disk.open(path, Disk.Access.TRUNCATE);
       try {
         ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(ZEROS_BYTES, bytes));
         for (long at = 0; at < bytes; at += zeros.limit()) {

@@ -1,7 +1,6 @@
 package io.balsa.raft.testkit.disk;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,7 +47,7 @@ public abstract class InterceptedDisk implements Disk {
   }
 
   @Override
-  public DiskFile open(Path file, Access access) throws IOException {
+  public Disk.File open(Path file, Access access) throws IOException {
     intercept(
         switch (access) {
           case READ -> Call.INSPECT;
@@ -106,10 +105,10 @@ public abstract class InterceptedDisk implements Disk {
     return disk.lock(file);
   }
 
-  private final class InterceptedFile implements DiskFile {
-    private final DiskFile file;
+  private final class InterceptedFile implements Disk.File {
+    private final Disk.File file;
 
-    InterceptedFile(DiskFile file) {
+    InterceptedFile(Disk.File file) {
       this.file = file;
     }
 

@@ -1,7 +1,6 @@
 package io.balsa.raft.testkit.disk;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -196,7 +195,7 @@ public final class MemoryDisk implements Disk {
   }
 
   @Override
-  public synchronized DiskFile open(Path file, Access access) throws IOException {
+  public synchronized Disk.File open(Path file, Access access) throws IOException {
     Inode inode = names.get(file);
     if (inode == null && (access == Access.READ || access == Access.WRITE)) {
       throw new FileNotFoundException(file.toString());

@@ -1,13 +1,13 @@
 package io.balsa.raft.testkit.disk;
 
-import io.balsa.raft.file.disk.DiskFile;
+import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** An open file of a {@link MemoryDisk}. */
-final class MemoryFile implements DiskFile {
+final class MemoryFile implements Disk.File {
   private static final int PAGE_BYTES = 4 << 10;
 
   private final MemoryDisk disk;

@@ -6,7 +6,6 @@ import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
@@ -290,7 +289,7 @@ final class ResumedTransferTest {
   }
 
   private static void damage(Path path, long atPercent) throws IOException {
-    try (DiskFile file = DISK.open(path, Disk.Access.WRITE)) {
+    try (Disk.File file = DISK.open(path, Disk.Access.WRITE)) {
       file.writeFully(ByteBuffer.allocate(8), atPercent * PERCENT);
     }
   }

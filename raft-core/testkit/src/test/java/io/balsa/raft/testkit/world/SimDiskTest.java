@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.disk.DiskFile;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -47,7 +46,7 @@ final class SimDiskTest {
 
   @Test
   void powerFailureLosesOnlyUnflushedChanges() throws IOException {
-    DiskFile file = mounted.open(FILE, Disk.Access.WRITE);
+    Disk.File file = mounted.open(FILE, Disk.Access.WRITE);
     file.writeFully(ByteBuffer.wrap(new byte[] {2}), 0);
     mounted.rename(DIRECTORY, Path.of("/moved"));
     MemoryDisk unflushed = disk.copy();
