@@ -33,8 +33,8 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.range.EncodedRange;
+import io.balsa.kv.state.rows.SeekableKeys;
 import io.balsa.kv.state.store.DiskReadException;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -157,7 +157,7 @@ public final class KvService implements Feature {
         RequestValidator.isSerializable(request),
         call,
         (view, access, result) -> {
-          access.txn(request, lease -> List.of());
+          access.txn(request, lease -> SeekableKeys.NONE);
           return withHeader(view.txnReadOnly(request, result));
         });
   }

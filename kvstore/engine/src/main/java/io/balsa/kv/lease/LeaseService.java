@@ -195,7 +195,7 @@ public final class LeaseService {
     reads.read(
         checked,
         () -> {
-          leases.forEachKey(lease, key -> access.write(key, ByteString.EMPTY));
+          leases.checkKeys(lease, access::writeKeys);
           return true;
         });
     return checked.thenAccept(passed -> {});
@@ -240,7 +240,8 @@ public final class LeaseService {
 
   private List<ByteString> readableKeys(long lease, @Nullable Caller caller, ResultMemory memory) {
     List<ByteString> keys = leases.keys(lease, memory);
-    Permissions.of(auth.get(), caller).readKeys(keys);
+    Permissions access = Permissions.of(auth.get(), caller);
+    keys.forEach(key -> access.read(key, ByteString.EMPTY));
     return keys;
   }
 
@@ -264,7 +265,7 @@ public final class LeaseService {
     Permissions access = Permissions.of(auth.get(), caller); // At least as new as the leases.
     for (LeaseRecord lease : lessor.sortByExpiry(all)) {
       if (!access.isRoot()) {
-        leases.forEachKey(lease.id(), key -> access.read(key, ByteString.EMPTY));
+        leases.checkKeys(lease.id(), access::readKeys);
       }
       response.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
     }

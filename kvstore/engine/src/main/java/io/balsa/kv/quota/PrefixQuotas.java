@@ -15,9 +15,9 @@ import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.history.PublishedState;
 import io.balsa.kv.state.mvcc.MvccReader;
+import io.balsa.kv.state.rows.SeekableKeys;
 import io.balsa.kv.state.rows.VersionRow;
 import io.balsa.raft.spi.RaftRuntime;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -93,7 +93,7 @@ public final class PrefixQuotas implements AdmissionControl, AutoCloseable {
     try {
       if (now.auth().enabled()) {
         // Otherwise, the error would reveal the size of a value to a user without permission.
-        CommandAuthorizer.check(command, now.auth(), lease -> List.of());
+        CommandAuthorizer.check(command, now.auth(), lease -> SeekableKeys.NONE);
       }
       Optional<Excess> excess = excess(command, key -> currentSize(now.reader(), key));
       excess.ifPresent(this::report);

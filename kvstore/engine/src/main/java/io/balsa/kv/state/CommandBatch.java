@@ -160,7 +160,7 @@ final class CommandBatch {
       isFromEtcd = decoded.getFromEtcd();
       stamp = Stamp.of(command.timeMillis(), decoded);
       if (auth.enabled()) {
-        CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.keys(rows, lease));
+        CommandAuthorizer.check(decoded, auth, lease -> LeaseTable.seekableKeys(rows, lease));
       }
       Message response = dispatch(decoded);
       results.add(isResponseDropped ? new KvResult.ResponseDropped() : new KvResult.Ok(response));

@@ -5,6 +5,7 @@ import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.history.StatePublisher;
 import io.balsa.kv.state.rows.LeaseRecord;
 import io.balsa.kv.state.rows.LeaseTable;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -46,12 +47,12 @@ public final class LeaseView {
     return publisher.read(now -> LeaseTable.keys(now.snapshot(), id, memory));
   }
 
-  /** Passes on the keys of a lease, without keeping them in memory. */
-  public void forEachKey(long id, Consumer<ByteString> action) {
+  /** Runs a check on the keys of a lease, all in the same state. */
+  public void checkKeys(long id, Consumer<SeekableKeys> check) {
     var unused =
         publisher.read(
             now -> {
-              LeaseTable.keys(now.snapshot(), id).forEach(action);
+              check.accept(LeaseTable.seekableKeys(now.snapshot(), id));
               return true;
             });
   }

@@ -1,8 +1,8 @@
 package io.balsa.kv.state.auth;
 
-import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.function.LongFunction;
 
 /**
@@ -19,11 +19,11 @@ public final class CommandAuthorizer {
    * @throws io.balsa.kv.api.KvException if the caller isn't authenticated or lacks a permission
    */
   public static void check(
-      KvCommand command, AuthState auth, LongFunction<Iterable<ByteString>> leaseKeys) {
+      KvCommand command, AuthState auth, LongFunction<SeekableKeys> leaseKeys) {
     if (command.getFromEtcd()) {
       if (command.hasLeaseGrant()
           || (command.hasLeaseRevoke()
-              && !leaseKeys.apply(command.getLeaseRevoke().getID()).iterator().hasNext())) {
+              && leaseKeys.apply(command.getLeaseRevoke().getID()).isEmpty())) {
         return; // etcd checks the caller only for each key.
       }
       requireCurrentRevision(command, auth);

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.auth;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -83,6 +84,16 @@ final class KeyRangeSet {
     Interval requested = Interval.of(key, end);
     Map.Entry<ByteString, Interval> entry = intervals.floorEntry(key);
     return !requested.isEmpty() && entry != null && entry.getValue().endsNoEarlierThan(requested);
+  }
+
+  /** Returns whether the set contains all the keys. Reads one key of each interval, however many keys there are. */
+  boolean coversAll(SeekableKeys keys) {
+    ByteString key = keys.ceiling(ByteString.EMPTY);
+    while (key != null && covers(key, ByteString.EMPTY)) {
+      ByteString end = intervals.floorEntry(key).getValue().toKey();
+      key = end == null ? null : keys.ceiling(end);
+    }
+    return key == null;
   }
 
   int size() {

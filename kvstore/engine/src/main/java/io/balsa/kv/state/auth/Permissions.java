@@ -13,6 +13,7 @@ import io.balsa.kv.proto.Role;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.Caller;
 import io.balsa.kv.proto.command.UserRow;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
@@ -128,17 +129,13 @@ public final class Permissions {
     require(isRoot || writableKeys.covers(key, end));
   }
 
-  public void readKeys(Iterable<ByteString> keys) {
-    if (!isRoot) {
-      keys.forEach(key -> read(key, ByteString.EMPTY));
-    }
+  public void readKeys(SeekableKeys keys) {
+    require(isRoot || readableKeys.coversAll(keys));
   }
 
   /** Checks write access to each key, for example to the keys that revoking a lease deletes. */
-  public void writeKeys(Iterable<ByteString> keys) {
-    if (!isRoot) {
-      keys.forEach(key -> write(key, ByteString.EMPTY));
-    }
+  public void writeKeys(SeekableKeys keys) {
+    require(isRoot || writableKeys.coversAll(keys));
   }
 
   public void range(RangeRequest request) {
@@ -149,7 +146,7 @@ public final class Permissions {
    * Checks a put. As in etcd, a put that attaches a key to a lease requires write access to all keys that are already
    * attached to the lease. Otherwise, a user could attach keys to a lease without being allowed to revoke that lease.
    */
-  public void put(PutRequest request, LongFunction<Iterable<ByteString>> leaseKeys) {
+  public void put(PutRequest request, LongFunction<SeekableKeys> leaseKeys) {
     if (isRoot) {
       return;
     }
@@ -170,7 +167,7 @@ public final class Permissions {
   }
 
   /** Checks the compares and both branches of a transaction, because it isn't known yet which branch will run. */
-  public void txn(TxnRequest request, LongFunction<Iterable<ByteString>> leaseKeys) {
+  public void txn(TxnRequest request, LongFunction<SeekableKeys> leaseKeys) {
     if (isRoot) {
       return;
     }
@@ -181,7 +178,7 @@ public final class Permissions {
     ops(request.getFailureList(), leaseKeys);
   }
 
-  private void ops(List<RequestOp> ops, LongFunction<Iterable<ByteString>> leaseKeys) {
+  private void ops(List<RequestOp> ops, LongFunction<SeekableKeys> leaseKeys) {
     for (RequestOp op : ops) {
       switch (op.getRequestCase()) {
         case REQUEST_RANGE -> range(op.getRequestRange());

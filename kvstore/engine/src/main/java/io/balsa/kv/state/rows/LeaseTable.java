@@ -86,7 +86,16 @@ public final class LeaseTable {
   }
 
   public static boolean hasKeys(OrderedReader rows, long id) {
-    return keys(rows, id).iterator().hasNext();
+    return !seekableKeys(rows, id).isEmpty();
+  }
+
+  public static SeekableKeys seekableKeys(OrderedReader rows, long id) {
+    return from -> {
+      try (StoreCursor cursor =
+          rows.cursor(Tables.attached(id, from), Tables.attached(id).toKey(), Direction.UP)) {
+        return cursor.next() ? Tables.attachedKey(cursor.key()) : null;
+      }
+    };
   }
 
   public static void store(BatchOverlay rows, LeaseRecord lease) {

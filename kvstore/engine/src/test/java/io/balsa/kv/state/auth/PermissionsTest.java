@@ -21,10 +21,13 @@ import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
@@ -34,11 +37,32 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Checks each kind of operation with each kind of permission on each kind of key range. */
 final class PermissionsTest {
-  private static final LongFunction<Iterable<ByteString>> NO_LEASES = lease -> List.of();
+  private static final LongFunction<SeekableKeys> NO_LEASES = lease -> SeekableKeys.NONE;
 
   /** Only lease 7 has keys. */
-  private static final LongFunction<Iterable<ByteString>> LEASE_7 =
-      lease -> lease == 7 ? List.of(bytes("b"), bytes("x")) : List.of();
+  private static final LongFunction<SeekableKeys> LEASE_7 =
+      lease -> lease == 7 ? seekable("b", "x") : SeekableKeys.NONE;
+
+  private static SeekableKeys seekable(String... keys) {
+    TreeSet<ByteString> sorted = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+    Arrays.stream(keys).forEach(key -> sorted.add(bytes(key)));
+    return sorted::ceiling;
+  }
+
+  @Test
+  void checkOfLeaseSkipsTheKeysOfAPermittedRange() {
+    SeekableKeys attached = seekable("b1", "b2", "b3", "b4");
+    List<ByteString> seeks = new ArrayList<>();
+
+    with(Permission.Type.WRITE, keys("b", "c"))
+        .writeKeys(
+            from -> {
+              seeks.add(from);
+              return attached.ceiling(from);
+            });
+
+    assertThat(seeks).containsExactly(ByteString.EMPTY, bytes("c"));
+  }
 
   /** A range in the API's encoding. Clients convert a prefix to such a range. */
   private record Keys(String key, String end) {
@@ -135,12 +159,12 @@ final class PermissionsTest {
             "lease of the key",
             Needs.WRITE,
             false,
-            (access, keys) -> access.writeKeys(List.of(bytes(keys.key())))),
+            (access, keys) -> access.writeKeys(seekable(keys.key()))),
         new Operation(
             "keys of a lease",
             Needs.READ,
             false,
-            (access, keys) -> access.readKeys(List.of(bytes(keys.key())))),
+            (access, keys) -> access.readKeys(seekable(keys.key()))),
         new Operation(
             "compare",
             Needs.READ,

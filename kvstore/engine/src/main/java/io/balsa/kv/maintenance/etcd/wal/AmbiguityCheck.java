@@ -19,6 +19,7 @@ import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.CommandAuthorizer;
 import io.balsa.kv.state.auth.Permissions;
 import io.balsa.kv.state.rows.Alarm;
+import io.balsa.kv.state.rows.SeekableKeys;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -34,7 +35,7 @@ import java.util.stream.Stream;
  * the files don't name the release. Follows the users and roles through the log. Not thread-safe.
  */
 final class AmbiguityCheck {
-  private static final LongFunction<Iterable<ByteString>> NO_KEYS = lease -> List.of();
+  private static final LongFunction<SeekableKeys> NO_KEYS = lease -> SeekableKeys.NONE;
 
   private final EtcdDatabase database;
 
@@ -214,7 +215,7 @@ final class AmbiguityCheck {
   }
 
   private static boolean mayWrite(Permissions user, List<ByteString> keys) {
-    return succeeds(() -> user.writeKeys(keys));
+    return succeeds(() -> keys.forEach(key -> user.write(key, ByteString.EMPTY)));
   }
 
   private static boolean succeeds(Runnable step) {
