@@ -29,7 +29,9 @@ import java.util.concurrent.Future;
  * empties the store. One thread runs the rounds.
  */
 public final class LimitsRun {
-  private static final String DISK_SIZE = "1G";
+  /** Five times the quota, as docs/store/disk.md advises. */
+  private static final String DISK_SIZE = "1280M";
+
   private static final List<String> FLAGS =
       List.of("--quota-backend-bytes=" + (256 << 20), "--bcrypt-cost=4", "--auth-token-ttl=86400");
   private static final int ROUNDS_PER_FAULT = 3;
