@@ -66,15 +66,18 @@ final class RequestLoads {
             ? Math.min(CALLS_MAX, TOTAL_OPS / txn.getSuccessCount())
             : CALLS_MAX;
     int calls = draw.size("calls", callsMax, Load.TOTAL_BYTES, txn.getSerializedSize());
-    boolean anonymous = draw.flag("anonymous");
+    boolean anonymous = draw.flag("also-anonymous");
     try (Flood flood = context.flood(draw.size("connections", CONNECTIONS_MAX))) {
-      flood.setAnonymous(anonymous);
       flood.setCompressed(draw.flag("gzip"));
+      if (anonymous) {
+        flood.setAnonymous(true);
+        flood.callEach(KVGrpc.getTxnMethod(), calls, calls, i -> txn);
+        Testbed.require(flood.responses() == 0, "anonymous requests succeeded: %s", flood);
+        flood.setAnonymous(false);
+      }
       flood.callEach(KVGrpc.getTxnMethod(), calls, calls, i -> txn);
       boolean mustFail =
-          anonymous
-              || txn.getSuccessCount() > Load.TXN_OPS
-              || txn.getSerializedSize() > REQUEST_BYTES_LIMIT;
+          txn.getSuccessCount() > Load.TXN_OPS || txn.getSerializedSize() > REQUEST_BYTES_LIMIT;
       Testbed.require(!mustFail || flood.responses() == 0, "invalid requests succeeded: %s", flood);
       return flood.toString();
     }

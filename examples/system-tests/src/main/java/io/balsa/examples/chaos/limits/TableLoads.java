@@ -32,6 +32,7 @@ final class TableLoads {
   private static final int ROLES_MAX = 2_000;
   private static final int PERMISSIONS_MAX = 2_000;
   private static final int LOGINS_MAX = 1_500;
+  private static final int USER_NAME_BYTES_MAX = 24 << 10;
   private static final int CONCURRENT_LOGINS = 16;
   private static final int CONCURRENT_CALLS = 64;
   private static final int CONCURRENT_BYTES = 256 << 10;
@@ -144,7 +145,7 @@ final class TableLoads {
     Draw draw = context.draw();
     int logins = draw.size("logins", LOGINS_MAX);
     int users = draw.size("users", logins);
-    int nameBytes = draw.size("name-bytes", Load.EXCESSIVE_BYTES, Load.TOTAL_BYTES, logins);
+    int nameBytes = draw.size("name-bytes", USER_NAME_BYTES_MAX);
     NumberedKeys names = new NumberedKeys(context.prefix(), users, nameBytes, 0);
     int window = Math.min(CONCURRENT_LOGINS, CONCURRENT_BYTES / nameBytes);
     try (Flood flood = context.flood(1)) {

@@ -1,12 +1,14 @@
 package io.balsa.kv.state.store;
 
-import java.nio.file.Files;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;import org.junit.jupiter.api.condition.EnabledOnOs;import org.junit.jupiter.api.condition.OS;
+import java.util.List;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,8 +43,10 @@ final class BlockCacheTest {
   @ParameterizedTest
   @ValueSource(chars = {'K', 'L'})
   @EnabledOnOs(OS.LINUX)
-  void lookupsReadLittleOfAFilterThatExceedsAShard(char table, @TempDir Path dir) throws IOException {
-    try (RocksStore store = RocksStore.open(dir, new RocksSettings(32 << 20, 256 << 10, (byte) 'L', -1))) {
+  void lookupsReadLittleOfAFilterThatExceedsAShard(char table, @TempDir Path dir)
+      throws IOException {
+    try (RocksStore store =
+        RocksStore.open(dir, new RocksSettings(32 << 20, 256 << 10, (byte) 'L', -1))) {
       StoreWrites writes = new StoreWrites();
       for (int row = 0; row < 100 * ROWS; row++) {
         writes.put(key(table, row), new byte[0]);
@@ -60,7 +64,8 @@ final class BlockCacheTest {
   }
 
   private static long bytesReadByThisThread() throws IOException {
-    return Long.parseLong(Files.readAllLines(Path.of("/proc/thread-self/io")).get(0).replace("rchar: ", ""));
+    return Long.parseLong(
+        Files.readAllLines(Path.of("/proc/thread-self/io")).get(0).replace("rchar: ", ""));
   }
 
   private static byte[] key(char table, int row) {
