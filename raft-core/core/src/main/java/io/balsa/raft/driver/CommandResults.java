@@ -10,21 +10,26 @@ import org.jspecify.annotations.Nullable;
 /** The results of consecutive commands. Confined to the apply thread. */
 final class CommandResults<R> implements StateMachine.Results<R> {
   private final List<@Nullable R> results;
-  private final Runnable onProgress;
+  private final Runnable onResult;
+  private final Runnable onStep;
 
   /** Maps the position of each refused command in {@link #results} to the reason. Usually empty. */
   private Map<Integer, String> refusals = Map.of();
 
-  /** @param onProgress called after each command, and after each step of a long one */
-  CommandResults(int commands, Runnable onProgress) {
+  /**
+   * @param onResult called after each command
+   * @param onStep called after each step of a long command
+   */
+  CommandResults(int commands, Runnable onResult, Runnable onStep) {
     this.results = new ArrayList<>(commands);
-    this.onProgress = onProgress;
+    this.onResult = onResult;
+    this.onStep = onStep;
   }
 
   @Override
   public void add(R result) {
     results.add(result);
-    onProgress.run();
+    onResult.run();
   }
 
   @Override
@@ -34,12 +39,12 @@ final class CommandResults<R> implements StateMachine.Results<R> {
     }
     refusals.put(results.size(), reason);
     results.add(null);
-    onProgress.run();
+    onResult.run();
   }
 
   @Override
   public void progress() {
-    onProgress.run();
+    onStep.run();
   }
 
   int size() {

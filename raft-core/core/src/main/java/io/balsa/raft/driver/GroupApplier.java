@@ -353,13 +353,18 @@ final class GroupApplier<R> {
         return;
       }
     }
-    long lastIndex = batch.get(batch.size() - 1).index();
-    Runnable onProgress =
-        () -> {
-          applyQueue.nextStep();
-          proposals.onApplying(lastIndex);
-        };
-    applyBatch(batch, commands, new CommandResults<>(commands.size(), onProgress));
+    applyBatch(
+        batch,
+        commands,
+        new CommandResults<>(commands.size(), applyQueue::nextStep, () -> onStep(batch)));
+  }
+
+  /** Reports a step of a long command. Attempts that a full disk ends don't prolong its proposal. */
+  private void onStep(List<Entry> batch) {
+    applyQueue.nextStep();
+    if (!retry.isFailing()) {
+      proposals.onApplying(batch.get(batch.size() - 1).index());
+    }
   }
 
   /** Applies the commands that have no result yet, and then completes the batch. */
@@ -370,6 +375,7 @@ final class GroupApplier<R> {
     try {
       applyCommands(commands, through, results);
     } catch (StorageException.Retryable e) {
+      proposals.onApplying(0);
       waitForSpace("apply committed entries", e, () -> applyBatch(batch, commands, results));
       return;
     } catch (RuntimeException | Error e) {

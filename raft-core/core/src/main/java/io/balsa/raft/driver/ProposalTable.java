@@ -243,7 +243,7 @@ final class ProposalTable<R> {
 
   /**
    * Reports that the state machine has completed a step of the batch that ends at this index. The proposals of the batch
-   * don't expire while the steps continue. Called only on the apply thread.
+   * don't expire while the steps continue; the index 0 ends that. Called only on the apply thread.
    */
   void onApplying(long throughIndex) {
     applyingIndex.lazySet(throughIndex);

@@ -10,7 +10,8 @@ final class CommandResultsTest {
   @Test
   void eachCommandCountsAsProgress() {
     AtomicInteger steps = new AtomicInteger();
-    CommandResults<String> results = new CommandResults<>(2, steps::incrementAndGet);
+    CommandResults<String> results =
+        new CommandResults<>(2, steps::incrementAndGet, steps::incrementAndGet);
     results.add("applied");
     assertThat(steps).hasValue(1);
     results.refuse("refused");

@@ -240,7 +240,7 @@ final class ProposalTableTest {
     long refused = register(0);
     long late = register(0);
     accept(refused, 1, new EntryId(3, 1));
-    CommandResults<String> results = new CommandResults<>(3, () -> {});
+    CommandResults<String> results = new CommandResults<>(3, () -> {}, () -> {});
     results.refuse("no");
     results.refuse("never");
     results.add("yes");
@@ -280,7 +280,7 @@ final class ProposalTableTest {
 
   private void apply(EntryId... ids) {
     List<Entry> entries = new ArrayList<>();
-    CommandResults<String> results = new CommandResults<>(ids.length, () -> {});
+    CommandResults<String> results = new CommandResults<>(ids.length, () -> {}, () -> {});
     for (EntryId id : ids) {
       entries.add(Entry.command(id, Bytes.utf8("x")));
       results.add("result-" + id);
@@ -289,7 +289,7 @@ final class ProposalTableTest {
   }
 
   private static CommandResults<String> results(String only) {
-    CommandResults<String> results = new CommandResults<>(1, () -> {});
+    CommandResults<String> results = new CommandResults<>(1, () -> {}, () -> {});
     results.add(only);
     return results;
   }
