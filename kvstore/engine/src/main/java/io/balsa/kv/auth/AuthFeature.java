@@ -47,7 +47,9 @@ public final class AuthFeature implements Feature {
   private static Tokens tokens(MemberContext context, AuthConfig config, MemoryPlan plan) {
     if (config.jwt().isPresent()) {
       return new JwtTokens(
-          config.jwt().get(), () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()));
+          config.jwt().get(),
+          () -> Instant.ofEpochMilli(context.runtime().currentTimeMillis()),
+          plan.bytes(MemoryPlan.Part.TOKENS));
     }
     return new SimpleTokens(
         context.router(),

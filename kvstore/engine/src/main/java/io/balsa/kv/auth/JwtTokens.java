@@ -15,6 +15,7 @@ import java.util.Date;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,15 +32,21 @@ public final class JwtTokens implements Tokens {
   private static final Logger log = LoggerFactory.getLogger(JwtTokens.class);
   private static final String USER = "username";
   private static final String REVISION = "revision";
-  private static final int CACHE_MAX = 10_000;
+
+  /** The heap size of a cached token without its text and its user. */
+  private static final int ENTRY_BYTES = 200;
 
   private final JwtConfig config;
   private final InstantSource clock;
   private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
+  private final AtomicLong cachedBytes = new AtomicLong();
+  private final long cacheBytesMax;
+
   private record Verified(Caller caller, Instant expiresAt) {}
 
-  public JwtTokens(JwtConfig config, InstantSource clock) {
+  public JwtTokens(JwtConfig config, InstantSource clock, long cacheBytesMax) {
+    this.cacheBytesMax = cacheBytesMax;
     this.config = config;
     this.clock = clock;
   }
@@ -90,8 +97,10 @@ public final class JwtTokens implements Tokens {
     Verified cached = verified.get(token);
     if (cached == null) {
       cached = readAndVerify(token);
-      if (verified.size() >= CACHE_MAX) {
+      long bytes = ENTRY_BYTES + 2L * token.length();
+      if (cachedBytes.addAndGet(bytes) > cacheBytesMax) {
         verified.clear();
+        cachedBytes.set(bytes);
       }
       verified.put(token, cached);
     }

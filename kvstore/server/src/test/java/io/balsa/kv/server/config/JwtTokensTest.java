@@ -69,7 +69,7 @@ final class JwtTokensTest {
   }
 
   private static JwtTokens tokens(String options, Clock clock) {
-    return new JwtTokens(parse(options), clock);
+    return new JwtTokens(parse(options), clock, 1 << 10);
   }
 
   private String pem(String name, String label, byte[] content) throws IOException {
