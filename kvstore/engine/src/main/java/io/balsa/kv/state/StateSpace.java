@@ -30,6 +30,9 @@ public final class StateSpace {
           .map(table -> new RowRange(table.fromKey(), table.toKey()))
           .toList();
 
+  /** Less can't be told from the spare room of a memtable, which would make a small store look fragmented. */
+  private static final long REPORTED_DEAD_BYTES_MIN = 256 << 10;
+
   private final OrderedStore store;
   private final StatePublisher publisher;
   private final Compactor compactor;
@@ -55,7 +58,9 @@ public final class StateSpace {
 
   /** The live bytes, and the removed history that was still in the files at the latest {@link #measure}. Never blocks. */
   public long totalBytes() {
-    return Math.max(liveBytes(), storedBytes);
+    long live = liveBytes();
+    long dead = Math.min(storedBytes - live, removedBytes());
+    return dead < REPORTED_DEAD_BYTES_MIN ? live : live + dead;
   }
 
   /** The size of all history that was ever removed. Never blocks. */
