@@ -45,7 +45,7 @@ final class EtcdctlMembersTest {
               "m2",
               "--learner",
               "--peer-urls=" + cluster.member(third).peerUrl());
-      assertThat(learner).contains("added to cluster");
+      assertThat(learner).containsPattern("added (as learner )?to cluster");
       String id = learner.split(" +")[1];
       assertThat(etcdctl(cluster, 0, "member", "promote", id))
           .contains("can only promote a learner member which is in sync with leader");
