@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Timeout;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdctlProcessIT {
   private static final Duration DEADLINE = Duration.ofSeconds(30);
-  private static final Map<String, String> API = Map.of("ETCDCTL_API", "3");
+
   private static final Pattern LEASE =
       Pattern.compile("lease ([0-9a-f]+) granted with TTL\\((\\d+)s\\)");
 
@@ -183,7 +183,7 @@ class EtcdctlProcessIT {
   }
 
   private static Finished run(String endpoints, String input, String... words) throws Exception {
-    return Finished.run(command(endpoints, words), input, API, DEADLINE);
+    return Finished.run(command(endpoints, words), input, Map.of(), DEADLINE);
   }
 
   private static List<String> command(String endpoints, String... words) {
@@ -205,7 +205,7 @@ class EtcdctlProcessIT {
 
   private static Process spawn(ClusterMember member, String... words) throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command(member.endpoint(), words));
-    builder.environment().putAll(API);
+
     return builder.redirectErrorStream(true).start();
   }
 
