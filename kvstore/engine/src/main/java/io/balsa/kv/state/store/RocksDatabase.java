@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -41,6 +42,9 @@ final class RocksDatabase extends Database {
   /** The part of the block cache in which indexes, filters and blocks with several hits are safe from scans. */
   private static final double CACHE_PRIORITY_FRACTION = 0.5;
 
+  /** One flush and two compactions, so that a long compaction doesn't hold up that of level 0, and with it all writes. */
+  private static final int BACKGROUND_JOBS = 3;
+
   static {
     RocksDB.loadLibrary();
   }
@@ -50,6 +54,8 @@ final class RocksDatabase extends Database {
   private final ColumnFamilies columns;
   private final RocksGarbage garbage;
   private final BaseLevel baseLevel = new BaseLevel();
+  private final AtomicLong unadjustedBytes = new AtomicLong();
+  private final long memtableBytes;
 
   // The following fields are guarded by `this`.
   private final List<CompactRangeOptions> runningReclaims = new ArrayList<>();
@@ -83,10 +89,13 @@ final class RocksDatabase extends Database {
     super(
         path,
         create,
-        new DBOptions().setMaxOpenFiles(settings.openFilesMax()),
+        new DBOptions()
+            .setMaxOpenFiles(settings.openFilesMax())
+            .setMaxBackgroundJobs(BACKGROUND_JOBS),
         families(settings.memtableBytes(), cache));
     this.damaged = damaged;
     this.cache = cache;
+    this.memtableBytes = settings.memtableBytes();
     this.columns = new ColumnFamilies(column(0), column(1), settings);
     this.garbage = new RocksGarbage(db(), columns);
   }
@@ -122,6 +131,9 @@ final class RocksDatabase extends Database {
     try (WriteBatch batch = new WriteBatch()) {
       addRows(batch, writes);
       write(batch);
+      if (unadjustedBytes.addAndGet(writes.bytes()) > memtableBytes) {
+        adjustBaseLevel();
+      }
     } catch (RocksDBException e) {
       throw RocksFailures.of("can't write to " + path(), e);
     }
@@ -141,6 +153,12 @@ final class RocksDatabase extends Database {
   @Override
   public void flush() {
     super.flush();
+    adjustBaseLevel();
+  }
+
+  /** Also called between flushes of the Raft node, because a few entries can fill hundreds of memtables. */
+  private void adjustBaseLevel() {
+    unadjustedBytes.set(0);
     baseLevel.adjust(db(), columns.general());
   }
 

@@ -21,6 +21,12 @@ public final class ColumnOptions {
    */
   static final int FLUSHED_FILES_MAX = 8;
 
+  /**
+   * The number of flushed files at which writes wait for a compaction. They aren't slowed down before: with small memtables,
+   * RocksDB would soon lower their rate to 16 KiB/s, and one step of a large command would take many seconds.
+   */
+  private static final int STALL_FILES = 128;
+
   private static final Duration REWRITE_DELAY = Duration.ofMinutes(30);
 
   /**
@@ -84,6 +90,8 @@ public final class ColumnOptions {
     Invariant.check(options != null, "this RocksDB version doesn't support %s", properties);
     return options
         .setWriteBufferSize(memtableBytes / 2)
+        .setLevel0SlowdownWritesTrigger(STALL_FILES)
+        .setLevel0StopWritesTrigger(STALL_FILES)
         .setArenaBlockSize(ARENA_BLOCK_BYTES)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setLevelCompactionDynamicLevelBytes(true);
