@@ -75,7 +75,7 @@ final class GroupApplier<R> {
       new PriorityQueue<>(Comparator.comparingLong(GrantedRead::index));
 
   /** Local reads that wait for {@link #localReadFloor}. Accessed only on the apply thread. */
-  private final Queue<PendingRead<?>> deferredLocalReads = new ArrayDeque<>();
+  private final Queue<PendingRead<?>> deferredLocalReads = new ArrayDeque<>(1);
 
   /**
    * An upper bound for the entries that earlier incarnations of this node have applied. Local reads wait until this

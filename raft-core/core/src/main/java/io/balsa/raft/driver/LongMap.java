@@ -13,7 +13,7 @@ final class LongMap<V> {
    */
   private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
 
-  private static final int SLOTS_MIN = 16;
+  private static final int SLOTS_MIN = 4;
 
   private long[] keys = new long[SLOTS_MIN];
 

@@ -56,7 +56,7 @@ final class PendingMembershipChanges {
    * The latest applied membership entries, oldest first. A follower may apply its change before it receives the leader's
    * decision.
    */
-  private final Deque<Entry> recent = new ArrayDeque<>();
+  private final Deque<Entry> recent = new ArrayDeque<>(1);
 
   private long appliedIndex;
   private long nextId;

@@ -38,7 +38,7 @@ final class ProposalTable<R> {
   private final long timeoutNanos;
 
   /** All proposals, by deadline. Completed proposals are removed when they reach the head of the queue. */
-  private final Deque<Pending<R>> byDeadline = new ArrayDeque<>();
+  private final Deque<Pending<R>> byDeadline = new ArrayDeque<>(1);
 
   private final LongMap<Pending<R>> undecided = new LongMap<>();
 

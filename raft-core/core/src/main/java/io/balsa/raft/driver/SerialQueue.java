@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class SerialQueue {
   private final Executor pool;
   private final long tasksMax;
-  private final Queue<Runnable> tasks = new ArrayDeque<>();
+  private final Queue<Runnable> tasks = new ArrayDeque<>(1);
   private boolean running;
 
   SerialQueue(Executor pool, long tasksMax) {

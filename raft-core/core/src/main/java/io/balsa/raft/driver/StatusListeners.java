@@ -61,7 +61,7 @@ final class StatusListeners {
     /** One task for each pending status. */
     private final SerialQueue calls = new SerialQueue(threads, Integer.MAX_VALUE);
 
-    private final Deque<CoreStatus> pending = new ArrayDeque<>();
+    private final Deque<CoreStatus> pending = new ArrayDeque<>(1);
     private @Nullable CoreStatus newest;
 
     Subscription(Consumer<CoreStatus> listener) {

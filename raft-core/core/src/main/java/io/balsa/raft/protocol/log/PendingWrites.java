@@ -22,7 +22,7 @@ import java.util.OptionalLong;
 public final class PendingWrites {
   private record Write(long persistId, long lastIndex, long submittedAt) {}
 
-  private final Deque<Write> pending = new ArrayDeque<>();
+  private final Deque<Write> pending = new ArrayDeque<>(1);
 
   /** The number of the newest submitted batch. Invariant: increases by one with each batch. */
   private long latestId;

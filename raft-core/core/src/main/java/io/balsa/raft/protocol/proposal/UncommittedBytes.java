@@ -12,7 +12,7 @@ public final class UncommittedBytes {
   private record Appended(long lastIndex, long bytes) {}
 
   private final long bytesMax;
-  private final Deque<Appended> appended = new ArrayDeque<>();
+  private final Deque<Appended> appended = new ArrayDeque<>(1);
   private long bytes;
 
   public UncommittedBytes(long bytesMax) {

@@ -36,7 +36,7 @@ public final class LeaderLease {
   /** The length of a lease; 0 if leases are disabled. */
   private final long lengthNanos;
 
-  private final Deque<Sent> sent = new ArrayDeque<>();
+  private final Deque<Sent> sent = new ArrayDeque<>(1);
 
   /** For each peer, the send time of the newest heartbeat that it has confirmed. */
   private final Map<NodeId, Long> confirmedAt = new TreeMap<>();

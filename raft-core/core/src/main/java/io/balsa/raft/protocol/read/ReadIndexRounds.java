@@ -35,7 +35,7 @@ public final class ReadIndexRounds {
   private List<PendingRead> waiting = new ArrayList<>();
 
   /** Closed rounds that aren't confirmed yet. Invariant: ascending by sequence. */
-  private final Deque<Round> rounds = new ArrayDeque<>();
+  private final Deque<Round> rounds = new ArrayDeque<>(1);
 
   /** The highest sequence number that each peer has confirmed. */
   private final Map<NodeId, Long> highestResponses = new TreeMap<>();

@@ -8,7 +8,7 @@ final class Inflights {
   private record Inflight(long lastIndex, long bytes) {}
 
   private final InflightWindow window;
-  private final Deque<Inflight> appends = new ArrayDeque<>();
+  private final Deque<Inflight> appends = new ArrayDeque<>(1);
   private long bytes;
 
   Inflights(InflightWindow window) {
