@@ -32,7 +32,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +70,7 @@ public final class SelfRepair {
 
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
+  private static final int CALLERS_MAX = 16;
 
   /** The maximum number of repairs within {@link #REPAIRS_PERIOD}. More repairs indicate a failing disk. */
   private static final int REPAIRS_MAX = 2;
@@ -158,17 +161,7 @@ public final class SelfRepair {
         throw repairFailed(damage, "there is no other member to copy the data from");
       }
       PeerPort port = environment.peerPort(config);
-      MembersResponse members =
-          query(
-              others,
-              peer -> new PeerPortClient(port).requestMembers(peer, true, RESPONSE_TIMEOUT),
-              self,
-              failures ->
-                  repairFailed(
-                      damage,
-                      "no response from a majority of the members ("
-                          + failures
-                          + "). Start the other members first"));
+      MembersResponse members = queryMembers(self, others, port, damage);
       if (!contains(members, self.member()) && !isReplaced(members, pending)) {
         directory.markRemoved();
         throw new RemovedException(config.dataDir());
@@ -179,6 +172,32 @@ public final class SelfRepair {
     } catch (IOException e) {
       throw new StartupException(
           "can't repair the damaged data in " + config.dataDir() + " (" + damage + "): " + e, e);
+    }
+  }
+
+  /** Queries the known peers, and the members that call meanwhile, because all known peers may have moved or left. */
+  private MembersResponse queryMembers(
+      MemberIdentity self, Set<URI> known, PeerPort port, String damage) {
+    Set<URI> others = new CopyOnWriteArraySet<>(known);
+    Consumer<URI> onCaller =
+        url -> {
+          if (others.size() < known.size() + CALLERS_MAX) {
+            others.add(url);
+          }
+        };
+    try (Transport unused = port.learnCallers(self.member(), self.clusterId(), onCaller)) {
+      return query(
+          others,
+          peer -> new PeerPortClient(port).requestMembers(peer, true, RESPONSE_TIMEOUT),
+          self,
+          failures ->
+              repairFailed(
+                  damage,
+                  "no response from a majority of the members ("
+                      + failures
+                      + "). Start the other members first"));
+    } catch (InvalidConfigException e) {
+      throw repairFailed(damage, String.valueOf(e.getMessage()));
     }
   }
 

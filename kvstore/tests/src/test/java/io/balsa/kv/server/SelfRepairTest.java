@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
@@ -37,6 +38,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -342,6 +344,28 @@ final class SelfRepairTest {
       repairRecord.complete(Instant.now());
     }
     assertThat(startupFailure()).hasMessageContaining("the disk is probably failing");
+  }
+
+  @Test
+  void memberThatKnowsOnlyFormerUrlsLearnsTheCurrentOnesFromItsCallers() throws Exception {
+    MemberIdentity old = identity();
+    Member gone =
+        Member.newBuilder().setID(4711).addPeerURLs("http://127.0.0.1:" + FreePorts.take()).build();
+    try (DataDirectory directory =
+        DataDirectory.open(
+            Disk.ofSystem(), cluster.member(DAMAGED).dataDir(), old, Optional.empty())) {
+      directory.changeIdentity(
+          new MemberIdentity(
+              old.clusterId(), before, old.name(), BootstrapInfo.joined(List.of(gone))));
+    }
+    Files.delete(data("members"));
+    repairRecord().recordDamage("checksum mismatch");
+
+    cluster
+        .member(DAMAGED)
+        .start("--initial-cluster=" + old.name() + "=" + cluster.member(DAMAGED).peerUrl());
+
+    assertRepaired();
   }
 
   @Test

@@ -1,6 +1,8 @@
 package io.balsa.kv.server.peer;
 
+import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.UsageException;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.request.PeerNetwork;
 import io.balsa.raft.message.GroupMessage;
@@ -12,6 +14,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** A member's peer port, and its way to those of others: TCP, or a simulated network. Thread-safe. */
 public interface PeerPort {
@@ -55,8 +58,34 @@ public interface PeerPort {
             return CompletableFuture.completedFuture(Bytes.EMPTY);
           }
         };
-    Transport transport =
-        open(new MemberId(request.getNewId()), request.getClusterId(), handler).transport();
+    return listen(new MemberId(request.getNewId()), request.getClusterId(), handler);
+  }
+
+  /**
+   * Listens in place of a damaged member until the result is closed, and reports the peer URLs of the members that try to
+   * reach it. Accepts no peers.
+   *
+   * @param onCaller runs on an I/O thread
+   * @throws io.balsa.raft.model.InvalidConfigException if the port can't be bound
+   */
+  default Transport learnCallers(MemberId self, long clusterId, Consumer<URI> onCaller) {
+    return listen(
+        self,
+        clusterId,
+        new UnknownPeerHandler() {
+          @Override
+          public void onCaller(String endpoint) {
+            try {
+              MemberUrls.parse("initial-advertise-peer-urls", endpoint).forEach(onCaller);
+            } catch (UsageException e) {
+              // A caller that has no membership yet doesn't know its URLs.
+            }
+          }
+        });
+  }
+
+  private Transport listen(MemberId self, long clusterId, UnknownPeerHandler handler) {
+    Transport transport = open(self, clusterId, handler).transport();
     transport.start(
         new Transport.Inbound() {
           @Override

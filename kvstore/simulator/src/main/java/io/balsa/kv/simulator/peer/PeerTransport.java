@@ -96,6 +96,7 @@ final class PeerTransport implements Transport, PeerPort.Connections {
     if (node.equals(self) || unknownPeers.wasRemoved(node)) {
       return null;
     }
+    Optional.ofNullable(claimed).ifPresent(unknownPeers::onCaller);
     for (Map<NodeId, String> known : endpointsFromPeers.values()) {
       if (known.containsKey(node)) {
         process.world().reached("peer introduced by another");
