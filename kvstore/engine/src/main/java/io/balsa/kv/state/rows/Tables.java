@@ -139,16 +139,17 @@ public final class Tables {
 
   /** Writes the table's byte and the escaped key, followed by {@code room} zero bytes. */
   private static byte[] escaped(ByteString key, int room) {
+    byte[] bytes = key.toByteArray();
     int zeros = 0;
-    for (int i = 0; i < key.size(); i++) {
-      zeros += key.byteAt(i) == 0 ? 1 : 0;
+    for (byte b : bytes) {
+      zeros += b == 0 ? 1 : 0;
     }
     byte[] row = new byte[1 + key.size() + zeros + room];
     row[0] = INDEX;
     int at = 1;
-    for (int i = 0; i < key.size(); i++) {
-      row[at++] = key.byteAt(i);
-      if (key.byteAt(i) == 0) {
+    for (byte b : bytes) {
+      row[at++] = b;
+      if (b == 0) {
         row[at++] = (byte) 0xff;
       }
     }
