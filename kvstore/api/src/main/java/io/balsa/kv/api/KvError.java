@@ -24,6 +24,12 @@ public enum KvError {
   TOO_MANY_USERS(
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: too many users, roles and permissions: delete some, or increase the heap of all members"),
+  TOO_MANY_SCANS(
+      Code.INVALID_ARGUMENT,
+      "etcdserver: too many overlapping ranges in txn request: split it, or increase --max-txn-ops"),
+  TOO_MANY_COPIES(
+      Code.INVALID_ARGUMENT,
+      "etcdserver: the puts with ignore_value in txn request copy more than 16 MiB: split it"),
   TOO_MANY_ALARMS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many alarms: disarm some first"),
   LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),

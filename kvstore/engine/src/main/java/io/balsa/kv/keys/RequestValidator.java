@@ -17,6 +17,9 @@ import java.util.function.Predicate;
  * {@link io.balsa.kv.api.KvException} for the first violation. Immutable.
  */
 public final class RequestValidator {
+  /** So many scans of a range take about as long as its deletion. */
+  private static final int SCANS_ALWAYS_ALLOWED = 16;
+
   private final int txnOpsMax;
 
   public RequestValidator(int txnOpsMax) {
@@ -41,11 +44,18 @@ public final class RequestValidator {
     requireKey(request.getKey());
   }
 
-  /** Validates each operation, then checks that no branch writes a key twice. */
+  /** Validates each operation, then checks that no branch writes a key twice, and that no key is scanned too often. */
   public void txn(TxnRequest request) {
     txn(request, txnOpsMax);
     TxnWrittenKeys.check(request.getSuccessList());
     TxnWrittenKeys.check(request.getFailureList());
+    int scans = TxnScans.deepestOverlap(request);
+    require(scans <= SCANS_ALWAYS_ALLOWED || scans <= scansMax(request), KvError.TOO_MANY_SCANS);
+  }
+
+  /** A transaction that writes delays all later commands. One that only reads delays other long reads, and can be cancelled. */
+  private long scansMax(TxnRequest request) {
+    return isReadOnly(request) ? 3L * txnOpsMax : txnOpsMax / 8;
   }
 
   /** A nested transaction may use only what remains of its parent's operation limit, which also bounds the depth. */

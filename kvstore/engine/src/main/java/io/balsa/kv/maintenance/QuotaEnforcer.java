@@ -35,7 +35,7 @@ public final class QuotaEnforcer {
    *   full ──► NOSPACE ──► clients delete and compact ──► history is removed ──► below 90 % ──► NOSPACE is disarmed
    *
    * Between measurements, the costs of the commands that this member admits are added to the measured size. Commands that other
-   * members admit are counted only by the next measurement, so the store can exceed its quota by the size of the commands in flight.
+   * members admit, and copied values, count only once they are applied, so the store can exceed its quota by the size of the commands in flight.
    */
 
   /**
@@ -96,7 +96,8 @@ public final class QuotaEnforcer {
 
   private boolean admit(long cost) {
     long admitted = admittedBytes.addAndGet(cost);
-    if (config.isWithinQuota(measuredWrittenBytes - state.space().releasedBytes() + admitted)) {
+    long written = Math.max(measuredWrittenBytes + admitted, state.applied().writtenBytes() + cost);
+    if (config.isWithinQuota(written - state.space().releasedBytes())) {
       return true;
     }
     admittedBytes.addAndGet(-cost);

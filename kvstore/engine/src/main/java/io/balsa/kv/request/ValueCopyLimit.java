@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  */
 final class ValueCopyLimit {
   /** The last command may exceed it. */
-  static final int COPIES_MAX = 64;
+  static final int COPIES_MAX = 16;
 
   private final Supplier<CompletableFuture<Void>> readBarrier;
   private final AtomicLong unapplied = new AtomicLong();

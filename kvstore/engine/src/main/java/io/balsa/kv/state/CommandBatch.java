@@ -389,7 +389,10 @@ final class CommandBatch {
           case DELETE_RANGE -> ops.checkAndDelete(command.getDeleteRange());
           default ->
               ClaimTable.evaluate(
-                  rows, command, entry.index(), txn -> new TxnEvaluator(ops).evaluate(txn, before));
+                  rows,
+                  command,
+                  entry.index(),
+                  txn -> TxnEvaluator.ofCommand(ops, isFromEtcd).evaluate(txn, before));
         };
     adoptChanges(writer);
     isResponseDropped = ops.isResponseDropped();

@@ -101,7 +101,8 @@ final class SnapshotReadView implements ReadView {
   @Override
   public TxnResponse txnReadOnly(TxnRequest request, ResultMemory memory) {
     ensureOpen();
-    return new TxnEvaluator(new ReadOps(reader, counter(), memory)).evaluate(request, reader);
+    return TxnEvaluator.ofRead(new ReadOps(reader, counter(), memory), memory)
+        .evaluate(request, reader);
   }
 
   private KeyCounter counter() {

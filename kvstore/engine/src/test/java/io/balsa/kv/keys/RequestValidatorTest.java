@@ -122,6 +122,33 @@ final class RequestValidatorTest {
   }
 
   @Test
+  void writingTxnMayScanAKeySixteenTimes() {
+    Compare all = exists("\0").toBuilder().setRangeEnd(Requests.bytes("\0")).build();
+    TxnRequest sixteen = txn(List.of(deleteOp("b", "c"), txnOp(scans(15), gets(100))), List.of());
+    TxnRequest seventeen = sixteen.toBuilder().addCompare(all).build();
+
+    accepted(() -> check.txn(sixteen));
+    rejected(KvError.TOO_MANY_SCANS, () -> check.txn(seventeen));
+    accepted(() -> new RequestValidator(17 * 8).txn(seventeen));
+  }
+
+  @Test
+  void adjacentAndEmptyRangesDoNotOverlap() {
+    List<RequestOp> adjacent =
+        IntStream.range(100, 228).mapToObj(i -> deleteOp("k" + i, "k" + (i + 1))).toList();
+    accepted(() -> check.txn(txn(adjacent, Collections.nCopies(128, deleteOp("z", "a")))));
+    rejected(KvError.TOO_MANY_SCANS, () -> check.txn(txn(scans(17), List.of(deleteOp("z", "a")))));
+  }
+
+  @Test
+  void onlyNestingExceedsTheScansOfAReadOnlyTxn() {
+    accepted(() -> check.txn(txn(scans(128), scans(128))));
+    rejected(
+        KvError.TOO_MANY_SCANS,
+        () -> check.txn(txn(Collections.nCopies(64, txnOp(scans(64), List.of())), List.of())));
+  }
+
+  @Test
   void txnWithOnlyRangesIsReadOnly() {
     assertThat(RequestValidator.isReadOnly(txn(gets(2), gets(1)))).isTrue();
     assertThat(RequestValidator.isReadOnly(txn(List.of(), List.of()))).isTrue();
@@ -149,6 +176,11 @@ final class RequestValidatorTest {
 
   private static List<RequestOp> gets(int count) {
     return Collections.nCopies(count, getOp("k"));
+  }
+
+  private static List<RequestOp> scans(int count) {
+    var range = get("a").toBuilder().setRangeEnd(Requests.bytes("z"));
+    return Collections.nCopies(count, RequestOp.newBuilder().setRequestRange(range).build());
   }
 
   private static TxnRequest compares(int count) {

@@ -92,6 +92,19 @@ class QuotaEnforcerTest {
   }
 
   @Test
+  void copiedValuesCountBeforeTheNextMeasurement() {
+    admitted = admittedBy(enforcer(4 * VALUE_BYTES, false));
+    done(put("a"));
+    KvCommand.Builder copy = put("a");
+    copy.getPutBuilder().clearValue().setIgnoreValue(true);
+    for (int i = 0; i < 3; i++) {
+      done(copy);
+    }
+
+    rejected(copy);
+  }
+
+  @Test
   void storeIsMeasuredAgainBeforeAPutIsRejected() {
     QuotaEnforcer enforcer = fill(50_000);
     done(alarm(AlarmRequest.AlarmAction.DEACTIVATE));

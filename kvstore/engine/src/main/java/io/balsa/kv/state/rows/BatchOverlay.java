@@ -28,7 +28,7 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
      */
     StoreSnapshot write(StoreWrites step, long revision);
 
-    /** Called for each row of a scan, because a command can take long without writing. */
+    /** Called for each row that is read, because a command can take long without writing. */
     default void onProgress() {}
   }
 
@@ -154,6 +154,7 @@ public final class BatchOverlay implements OrderedReader, AutoCloseable {
 
   @Override
   public byte @Nullable [] get(byte[] key) {
+    onProgress();
     byte[] write = writes.lookup(key);
     if (write == null) {
       return base.get(key);

@@ -1,6 +1,7 @@
 package io.balsa.kv.state.txn;
 
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.model.ValueOrder;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.Compare.CompareTarget;
@@ -14,7 +15,7 @@ final class CompareEvaluator {
   private CompareEvaluator() {}
 
   /** @throws io.balsa.kv.api.KvException for a compare without a key */
-  static boolean holds(Compare compare, MvccReader reader) {
+  static boolean holds(Compare compare, MvccReader reader, ResultMemory scans) {
     if (compare.getKey().isEmpty()) {
       throw KvError.EMPTY_KEY.exception();
     }
@@ -24,7 +25,10 @@ final class CompareEvaluator {
         reader.latest(compare.getKey(), compare.getRangeEnd(), Direction.UP)) {
       while (cursor.next()) {
         isEmpty = false;
-        if (!holdsFor(compare, needsValue ? cursor.read() : cursor.readWithoutValue())) {
+        KeyValue stored = needsValue ? cursor.read() : cursor.readWithoutValue();
+        scans.onRow();
+        scans.onValue(stored.getValue().size());
+        if (!holdsFor(compare, stored)) {
           return false;
         }
       }

@@ -1,5 +1,6 @@
 package io.balsa.kv.state.txn;
 
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.DeleteRangeResponse;
 import io.balsa.kv.proto.PutRequest;
@@ -28,15 +29,35 @@ public final class TxnEvaluator {
     long revision();
   }
 
-  private final Ops ops;
+  /** The limit for the values that a transaction copies, which no quota sees in advance. It must be equal on all members. */
+  private static final long COPIED_BYTES_MAX = 16 << 20;
 
-  public TxnEvaluator(Ops ops) {
+  private final Ops ops;
+  private final ResultMemory scans;
+  private final long copiedBytesMax;
+
+  private TxnEvaluator(Ops ops, ResultMemory scans, long copiedBytesMax) {
     this.ops = ops;
+    this.scans = scans;
+    this.copiedBytesMax = copiedBytesMax;
+  }
+
+  /** @param scans is told of each row that a compare visits, and may end the read */
+  public static TxnEvaluator ofRead(Ops ops, ResultMemory scans) {
+    return new TxnEvaluator(ops, scans, 0);
+  }
+
+  /** @param isFromEtcd whether etcd has accepted the command, so that only etcd's rules may refuse it */
+  public static TxnEvaluator ofCommand(Ops ops, boolean isFromEtcd) {
+    return new TxnEvaluator(
+        ops, ResultMemory.UNLIMITED, isFromEtcd ? Long.MAX_VALUE : COPIED_BYTES_MAX);
   }
 
   /** @throws io.balsa.kv.api.KvException if the transaction is rejected, before any operation is executed */
   public TxnResponse evaluate(TxnRequest txn, MvccReader before) {
-    TxnResponse.Builder response = run(TxnPath.choose(txn, before));
+    TxnPath path = TxnPath.choose(txn, before, scans);
+    path.checkCopies(before, copiedBytesMax);
+    TxnResponse.Builder response = run(path);
     response.setHeader(ResponseHeader.newBuilder().setRevision(ops.revision()));
     return response.build();
   }

@@ -2,6 +2,7 @@ package io.balsa.kv.state.txn;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KvError;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RequestOp;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -32,8 +34,8 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
    * @throws io.balsa.kv.api.KvException if a compare or an operation of a selected branch is invalid; the transaction
    *     then has no effect
    */
-  static TxnPath choose(TxnRequest txn, MvccReader before) {
-    TxnPath path = compare(txn, before);
+  static TxnPath choose(TxnRequest txn, MvccReader before, ResultMemory scans) {
+    TxnPath path = compare(txn, before, scans);
     NavigableSet<ByteString> required = new TreeSet<>(ORDER);
     path.forEachOp(op -> check(op, before, required));
     if (!required.isEmpty()) {
@@ -42,10 +44,10 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
     return path;
   }
 
-  private static TxnPath compare(TxnRequest txn, MvccReader before) {
+  private static TxnPath compare(TxnRequest txn, MvccReader before, ResultMemory scans) {
     boolean succeeded = true;
     for (Compare compare : txn.getCompareList()) {
-      if (!CompareEvaluator.holds(compare, before)) {
+      if (!CompareEvaluator.holds(compare, before, scans)) {
         succeeded = false;
         break;
       }
@@ -54,10 +56,31 @@ record TxnPath(boolean succeeded, List<RequestOp> ops, List<TxnPath> nested) {
     List<TxnPath> nested = new ArrayList<>();
     for (RequestOp op : ops) {
       if (op.hasRequestTxn()) {
-        nested.add(compare(op.getRequestTxn(), before));
+        nested.add(compare(op.getRequestTxn(), before, scans));
       }
     }
     return new TxnPath(succeeded, ops, nested);
+  }
+
+  /** Rejects a transaction whose puts with {@code ignore_value} copy too many bytes. A single value may have any size. */
+  void checkCopies(MvccReader before, long bytesMax) {
+    List<ByteString> keys = new ArrayList<>();
+    forEachOp(
+        op -> {
+          if (op.getRequestPut().getIgnoreValue()) {
+            keys.add(op.getRequestPut().getKey());
+          }
+        });
+    if (keys.size() < 2) {
+      return;
+    }
+    long bytes = 0;
+    for (ByteString key : keys) {
+      bytes += before.value(key, Objects.requireNonNull(before.latest(key))).size();
+      if (bytes > bytesMax) {
+        throw KvError.TOO_MANY_COPIES.exception();
+      }
+    }
   }
 
   /** Passes the operations to an action in the order of their execution, with nested transactions expanded. */

@@ -78,7 +78,7 @@ public final class TxnWriter implements TxnEvaluator.Ops {
     }
     VersionRow prev = writer.put(request.getKey(), value, lease);
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
-    if (request.getPrevKv() && prev != null) {
+    if (request.getPrevKv() && prev != null && !isResponseDropped) {
       KeyValue prevKv = writer.reader().keyValue(copyOf(request.getKey()), prev);
       if (reserve(prevKv)) {
         response.setPrevKv(prevKv);
