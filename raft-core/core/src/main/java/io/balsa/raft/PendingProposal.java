@@ -11,8 +11,16 @@ import java.util.Optional;
 
 /** The future that {@link RaftNode#propose} returns. It is also the proposal's listener, which saves an allocation. */
 class PendingProposal<R> extends NodeFuture<Outcome<R>> implements ProposalListener<R> {
+  /** Set before the driver receives the proposal. */
+  boolean isUrgent;
+
   PendingProposal(GroupDriver<?> group) {
     super(group);
+  }
+
+  @Override
+  public boolean isUrgent() {
+    return isUrgent;
   }
 
   @Override

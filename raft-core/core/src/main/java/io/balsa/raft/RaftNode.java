@@ -94,10 +94,23 @@ public final class RaftNode<R> implements AutoCloseable {
    * {@link io.balsa.raft.model.NodeStoppedException}; the outcome is then also unknown.
    */
   public CompletableFuture<Outcome<R>> propose(Bytes command) {
+    return submit(command, false);
+  }
+
+  /**
+   * Like {@link #propose}, for the few small commands that a leader must commit even during a long command. On the leader, they are
+   * exempt from {@link RaftConfig.Builder#unappliedEntriesMax}, and may use all of {@link RaftConfig.Builder#logBytesMax}.
+   */
+  public CompletableFuture<Outcome<R>> proposeUrgent(Bytes command) {
+    return submit(command, true);
+  }
+
+  private CompletableFuture<Outcome<R>> submit(Bytes command, boolean isUrgent) {
     PendingProposal<R> pending =
         driver.metrics().isEnabled()
             ? new MeasuredProposal<>(driver)
             : new PendingProposal<>(driver);
+    pending.isUrgent = isUrgent;
     int version;
     try {
       stateMachine.validate(command);

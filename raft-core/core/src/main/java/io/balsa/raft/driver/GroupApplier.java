@@ -60,6 +60,7 @@ final class GroupApplier<R> {
   private final PendingMembershipChanges changes;
   private final GroupSnapshots snapshots;
   private final LogCompaction compaction;
+  private final QueuedReads queuedReads;
   private final ApplicationLogReader logReader;
   private final ApplicationLogReader committedLogReader;
   private final GroupMetrics metrics;
@@ -154,6 +155,7 @@ final class GroupApplier<R> {
     this.applied = start.last();
     this.membership = start.membership();
     this.timeMillis = start.timeMillis();
+    this.queuedReads = new QueuedReads(context.applyQueue(), this::runOrDefer);
     this.logReader = new ApplicationLogReader(context, this::appliedIndex, firstIndex);
     this.submittedIndex = start.index();
     this.committedLogReader = new ApplicationLogReader(context, () -> submittedIndex, firstIndex);
@@ -188,8 +190,7 @@ final class GroupApplier<R> {
 
   /** Runs the reads as soon as the entry at {@code readIndex} is applied. Thread-safe. */
   void runWhenApplied(long readIndex, List<PendingRead<?>> reads) {
-    // Reads that time out while the apply thread is blocked stay in its queue. They must therefore
-    // continue to count towards the limit for open reads.
+    // A read counts towards the limit for open reads until it has left the queues.
     List<PendingRead<?>> held = new ArrayList<>(reads.size());
     boolean isApplied = readIndex <= applied.index();
     for (PendingRead<?> read : reads) {
@@ -199,8 +200,13 @@ final class GroupApplier<R> {
       }
     }
     if (!held.isEmpty()) {
-      applyQueue.execute(() -> runOrDefer(readIndex, held));
+      queuedReads.add(readIndex, held);
     }
+  }
+
+  /** Thread-safe. */
+  void releaseExpiredReads() {
+    queuedReads.releaseExpired();
   }
 
   /** Captures the current state for a peer. A witness gets no data, and only learns where its log starts. Thread-safe. */

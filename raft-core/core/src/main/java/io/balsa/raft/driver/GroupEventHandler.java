@@ -175,8 +175,12 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   // ---- Inputs
 
   void propose(Bytes command, ProposalListener<R> listener, long now) {
+    if (listener.isUrgent() && core.role() == Role.LEADER) {
+      proposeUrgent(command, listener, now);
+      return;
+    }
     if (core.commitIndex() - applier.appliedIndex() > context.host().config().unappliedEntriesMax()
-        || (isLogBacklogFull() && core.role() != Role.LEADER)) {
+        || (refusesProposals() && core.role() != Role.LEADER)) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
     }
@@ -193,6 +197,14 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
     commands.add(command);
     commandBytes += command.size();
+  }
+
+  private void proposeUrgent(Bytes command, ProposalListener<R> listener, long now) {
+    feedProposals(now);
+    long id = context.proposals().register(listener, now);
+    if (id >= 0) {
+      feed(new Input.Propose(id, List.of(command)), isLogBacklogFull(), now);
+    }
   }
 
   void changeMembership(MembershipChange change, ProposalListener<Membership> listener, long now) {
@@ -264,6 +276,12 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     }
   }
 
+  /** Ordinary proposals get half of the backlog, so that all nodes still have room for urgent ones. */
+  private boolean refusesProposals() {
+    return context.host().memory().isLogBacklogFull()
+        || core.unappliedBytes() > applier.compaction().bytesMax() / 2;
+  }
+
   private boolean isLogBacklogFull() {
     return context.host().memory().isLogBacklogFull()
         || core.unappliedBytes() > applier.compaction().bytesMax();
@@ -308,9 +326,13 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   }
 
   private void feed(Input input, long now) {
+    feed(input, refusesProposals(), now);
+  }
+
+  private void feed(Input input, boolean isBacklogFull, long now) {
     context.host().observer().onInput(group(), input);
     core.setWallClock(context.host().runtime().currentTimeMillis());
-    core.setLogBacklogFull(isLogBacklogFull());
+    core.setLogBacklogFull(isBacklogFull);
     core.step(now, input);
   }
 
@@ -379,6 +401,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     context.proposals().expire(now);
     context.changes().expire(now);
     context.reads().expire(now);
+    applier.releaseExpiredReads();
     snapshotReceiver.expire(now);
     feedIncomingSnapshot(now);
     snapshotSender.onLeaderTerm(

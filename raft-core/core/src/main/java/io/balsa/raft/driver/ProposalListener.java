@@ -7,10 +7,15 @@ import io.balsa.raft.model.RejectReason;
 import java.util.Optional;
 
 /**
- * Receives the outcome of a proposal. Exactly one of its methods is called, exactly once, on a thread of the host or on
+ * Receives the outcome of a proposal. Exactly one of its callbacks is called, exactly once, on a thread of the host or on
  * the thread that made the proposal. The method must not block.
  */
 public interface ProposalListener<R> {
+
+  /** See {@link io.balsa.raft.RaftNode#proposeUrgent}. */
+  default boolean isUrgent() {
+    return false;
+  }
 
   /** The entry is durable on a majority of the voters, and this node has applied it. */
   void onCommitted(EntryId id, R result);

@@ -12,6 +12,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Warns if user code blocks a thread of the host: within a second if the thread waits, and after five seconds if it is
  * running, because a busy machine can be the only cause of a short delay. Runs on the host's timer lane.
+ *
+ * <p>Unlike {@link ProgressMonitor}, it decides nothing. It logs the stack, and also covers work that no leader needs.
  */
 final class StallDetector {
   private static final Logger log = LoggerFactory.getLogger(StallDetector.class);

@@ -393,7 +393,8 @@ public final class RaftConfig {
      * a snapshot whenever it has applied a quarter of this size, and then keeps at most half of it, or three quarters while a
      * follower recovers from a snapshot. Entries that are applied while a snapshot is written can exceed the limit.
      *
-     * <p>While committed entries of the same size wait for its state machine, a node accepts no further ones. Default: 2 GiB.
+     * <p>While committed entries of half this size wait for its state machine, a node rejects ordinary proposals. At the full size, it
+     * accepts no entries at all. Default: 2 GiB.
      */
     public Builder logBytesMax(long value) {
       logBytesMax = value;

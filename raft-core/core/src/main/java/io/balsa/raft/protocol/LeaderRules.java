@@ -67,6 +67,9 @@ final class LeaderRules {
         state.membership().contains(from)
             ? rejectReason(leader, request.commands())
             : Optional.of(RejectReason.NOT_A_MEMBER);
+    if (rejectReason.isEmpty() && isApplyBacklogFull()) {
+      rejectReason = Optional.of(RejectReason.OVERLOADED);
+    }
     if (rejectReason.isPresent()) {
       reject(from, request, rejectReason.get());
     } else {
@@ -106,9 +109,6 @@ final class LeaderRules {
       if (command.size() > state.config.commandBytesMax()) {
         return Optional.of(RejectReason.TOO_LARGE);
       }
-    }
-    if (isApplyBacklogFull()) {
-      return Optional.of(RejectReason.OVERLOADED);
     }
     return !state.isLogBacklogFull && leader.uncommitted.hasRoomFor(bytesOf(commands))
         ? Optional.empty()
@@ -206,7 +206,7 @@ final class LeaderRules {
       return;
     }
     progress.onContact(state.now);
-    progress.onLagReported(response.lagging());
+    progress.onLagReported(response.lagging(), state.now);
     progress.onVersionReported(response.version());
     if (progress.mayCheckAppends(state.now, state.config.heartbeatIntervalNanos())) {
       checkAppends(leader, from, progress);

@@ -67,14 +67,30 @@ final class LeadershipTransfer {
       boolean isStalled = state.isStalled() && !state.isStalledIn(Stall.Kind.LOG_WRITE);
       Optional<NodeId> target =
           state.isRestoring() || isStalled
-              ? readySuccessor(leader).filter(voter -> Successors.canServe(state, leader, voter))
+              ? readySuccessor(leader)
+                  .filter(
+                      voter ->
+                          Successors.canServe(state, leader, voter)
+                              && (state.isRestoring() || hasSteadyFollower(leader)))
               : priorityTransfer.takeDue(leader);
       target.ifPresent(voter -> onTransferLeadership(leader, voter));
     }
   }
 
   /**
-   * Steps down in favour of another voter if this leader's disk is stalled (trap L16). The other voters can still
+   * Returns whether a voter has kept up for as long as a stall takes. One that has only just caught up has probably had the
+   * same slow step. One that has only just started may not know yet that it lags.
+   */
+  private boolean hasSteadyFollower(LeaderState leader) {
+    return leader.progress.entrySet().stream()
+        .anyMatch(
+            voter ->
+                Successors.canServe(state, leader, voter.getKey())
+                    && state.now - voter.getValue().caughtUpAt()
+                        >= state.config.electionTimeoutNanos());
+  }
+
+  /** * Steps down in favour of another voter if this leader's disk is stalled (trap L16). The other voters can still
    * commit entries, but once the leader's pending writes reach {@code uncommittedBytesMax}, the leader rejects all
    * proposals. The {@code TimeoutNow} message is sent immediately, because it doesn't depend on a disk write. A leader
    * that can't read its log also steps down, because it can't bring the target of a transfer up to date.

@@ -56,6 +56,8 @@ public final class Progress {
   /** Whether the follower hasn't reported yet that it keeps up with applying entries, or has reported a lag. */
   private boolean isLagging = true;
 
+  private long caughtUpAt;
+
   /** The highest commit index that the leader has sent to the follower in an append. */
   private long commitSent;
 
@@ -153,8 +155,16 @@ public final class Progress {
   }
 
   /** Records the report in a heartbeat response. A follower that awaits a snapshot has yet to restore it. */
-  public void onLagReported(boolean lagging) {
+  public void onLagReported(boolean lagging, long now) {
+    if (isLagging) {
+      caughtUpAt = now;
+    }
     isLagging = lagging || isRecovering;
+  }
+
+  /** Returns when the follower last stopped {@linkplain #isLagging lagging}. Meaningless while it lags. */
+  public long caughtUpAt() {
+    return caughtUpAt;
   }
 
   public int version() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
@@ -114,6 +115,40 @@ final class StallTest {
     assertThat(leader.node().status().appliedIndex())
         .isLessThan(leader.node().status().commitIndex());
     assertThat(leader.node().status().term()).isEqualTo(term);
+  }
+
+  @Test
+  void leaderStaysIfTheOthersEndTheSameSlowStepALittleEarlier() {
+    Member leader = start();
+    long term = leader.node().status().term();
+    for (Member member : members) {
+      member.process.stall("balsa-apply", (member.equals(leader) ? 1600 : 900) * World.MILLI);
+    }
+    leader.propose(0);
+    world.sleep(3 * World.SECOND);
+
+    assertThat(leader.node().status().term()).isEqualTo(term);
+  }
+
+  @Test
+  void readsThatHaveExpiredBehindALongCommandLeaveRoomForOthers() {
+    Member leader = start();
+    leader.propose(100);
+    leader.propose(100);
+    world.sleep(World.SECOND);
+    leader.process.spawn(
+        () -> {
+          for (int i = 0; i < 100_000; i++) {
+            var unused = leader.node().query(ReadMode.LOCAL, () -> true);
+          }
+        });
+    world.sleep(RaftConfig.DEFAULT.readTimeoutNanos() + World.SECOND);
+
+    List<CompletableFuture<Long>> index = new ArrayList<>();
+    leader.process.spawn(() -> index.add(leader.node().readIndex(leader.process.lane("caller"))));
+    world.sleep(World.SECOND);
+
+    assertThat(index.get(0)).isCompletedWithValue(leader.node().status().commitIndex());
   }
 
   @Test

@@ -1,0 +1,66 @@
+package io.balsa.raft.driver;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+
+/**
+ * The granted reads that wait for the apply thread. They share one task, so that expired reads can leave during a long
+ * command. Otherwise, they would use up the limit of open reads. Thread-safe.
+ */
+final class QueuedReads {
+  private final ApplyQueue applyQueue;
+  private final ReadTable.Applied receiver;
+
+  // The following fields are guarded by `this`.
+  private final Queue<Batch> batches = new ArrayDeque<>(1);
+  private boolean isScheduled;
+
+  private record Batch(long readIndex, List<PendingRead<?>> reads) {
+    boolean isFinished() {
+      for (int i = reads.size() - 1; i >= 0; i--) { // The last read expires last.
+        if (!reads.get(i).isFinished()) {
+          return false;
+        }
+      }
+      return true;
+    }
+  }
+
+  /** @param receiver takes over the reads and their holds, on the apply thread */
+  QueuedReads(ApplyQueue applyQueue, ReadTable.Applied receiver) {
+    this.applyQueue = applyQueue;
+    this.receiver = receiver;
+  }
+
+  /** Adds reads that the caller {@linkplain PendingRead#tryHold holds}. */
+  void add(long readIndex, List<PendingRead<?>> reads) {
+    synchronized (this) {
+      batches.add(new Batch(readIndex, reads));
+      if (isScheduled) {
+        return;
+      }
+      isScheduled = true;
+    }
+    applyQueue.execute(this::passOn);
+  }
+
+  private void passOn() {
+    List<Batch> taken;
+    synchronized (this) {
+      taken = List.copyOf(batches);
+      batches.clear();
+      isScheduled = false;
+    }
+    for (Batch batch : taken) {
+      receiver.runWhenApplied(batch.readIndex(), batch.reads());
+      applyQueue.nextStep();
+    }
+  }
+
+  synchronized void releaseExpired() {
+    while (!batches.isEmpty() && batches.element().isFinished()) {
+      batches.remove().reads().forEach(PendingRead::release);
+    }
+  }
+}
