@@ -9,6 +9,7 @@ import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.Replica;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.RaftRuntime.Lane;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,7 @@ public final class LeaseFeature implements Feature {
   private final LeaseConfig config;
   private final Lane lane;
   private final Lessor lessor;
+  private final PermissionChecks checks;
   private final LeaseService service;
 
   public LeaseFeature(
@@ -28,6 +30,18 @@ public final class LeaseFeature implements Feature {
     this.lessor =
         new Lessor(
             Replica.of(context.node()), context.state().leases(), config, runtime::nanoTime, lane);
+    this.checks =
+        new PermissionChecks(
+            context.scheduler(),
+            check ->
+                context
+                    .node()
+                    .query(
+                        ReadMode.LOCAL,
+                        () -> {
+                          check.run();
+                          return true;
+                        }));
     LeaseLimit limit =
         new LeaseLimit(
             context.state().leases(), context.memory().leases(), smallest::leaseBytesMax);
@@ -44,6 +58,7 @@ public final class LeaseFeature implements Feature {
                 peers,
                 runtime.random(),
                 context.scheduler(),
+                checks::run,
                 limit,
                 context.state()::auth),
             config);
@@ -69,6 +84,7 @@ public final class LeaseFeature implements Feature {
   public void start() {
     service.servePeers();
     lane.repeat(config.tick(), lessor::tick);
+    lane.repeat(config.tick(), checks::tick);
   }
 
   @Override

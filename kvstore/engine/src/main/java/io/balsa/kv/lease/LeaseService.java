@@ -57,6 +57,7 @@ public final class LeaseService {
   private final LeaseConfig config;
   private final LongSupplier currentRevision;
   private final Scheduler reads;
+  private final Function<Runnable, CompletableFuture<Void>> checks;
   private final LeaseLimit limit;
   private final Supplier<AuthState> auth;
   private final LeaderForwarder forwarder;
@@ -72,6 +73,7 @@ public final class LeaseService {
       PeerCalls peers,
       RandomGenerator random,
       Scheduler reads,
+      Function<Runnable, CompletableFuture<Void>> checks,
       LeaseLimit limit,
       Supplier<AuthState> auth) {}
 
@@ -82,6 +84,7 @@ public final class LeaseService {
     this.currentRevision = parts.currentRevision();
     this.config = config;
     this.reads = parts.reads();
+    this.checks = parts.checks();
     this.limit = parts.limit();
     this.auth = parts.auth();
     this.forwarder = new LeaderForwarder(parts.peers(), router);
@@ -191,14 +194,7 @@ public final class LeaseService {
     if (access.isRoot()) {
       return CompletableFuture.completedFuture(null);
     }
-    CompletableFuture<Boolean> checked = new CompletableFuture<>();
-    reads.read(
-        checked,
-        () -> {
-          leases.checkKeys(lease, access::writeKeys);
-          return true;
-        });
-    return checked.thenAccept(passed -> {});
+    return checks.apply(() -> leases.checkKeys(lease, access::writeKeys));
   }
 
   private CompletableFuture<LeaseTimeToLiveResponse> leaseTimeToLive(

@@ -384,7 +384,8 @@ public final class Lessor implements ApplyListener {
     Failpoints.at(KvFailpoint.LEASE_BEFORE_CHECKPOINT);
     var unused =
         replica
-            .propose(CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
+            .proposeUrgent(
+                CommandCodec.encode(KvCommand.newBuilder().setLeaseCheckpoint(checkpoint)))
             .whenCompleteAsync(
                 (outcome, failure) ->
                     onCheckpointOutcome(queue, checkpoint, hasTakenEffect(outcome, queue.term)),

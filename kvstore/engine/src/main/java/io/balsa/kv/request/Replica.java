@@ -16,6 +16,11 @@ public interface Replica {
 
   CompletableFuture<Outcome<KvResult>> propose(Bytes command);
 
+  /** See {@link RaftNode#proposeUrgent}. */
+  default CompletableFuture<Outcome<KvResult>> proposeUrgent(Bytes command) {
+    return propose(command);
+  }
+
   CompletableFuture<Long> readBarrier();
 
   /** Returns a barrier that may complete on the executor. */
@@ -49,6 +54,11 @@ public interface Replica {
       @Override
       public CompletableFuture<Outcome<KvResult>> propose(Bytes command) {
         return node.propose(command);
+      }
+
+      @Override
+      public CompletableFuture<Outcome<KvResult>> proposeUrgent(Bytes command) {
+        return node.proposeUrgent(command);
       }
 
       @Override

@@ -7,6 +7,7 @@ import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ReadView;
 import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.model.Role.Stall;
+import io.balsa.raft.spi.RaftRuntime;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -56,9 +57,25 @@ final class MemberHealth implements HealthSource {
     if (!serializable && stall.isPresent()) {
       return CompletableFuture.failedFuture(new IllegalStateException(stall.get().toString()));
     }
-    CompletableFuture<Void> barrier =
-        serializable ? CompletableFuture.completedFuture(null) : member.router().readBarrier();
-    return barrier.thenRun(this::readLocally);
+    // Busy read threads are a reason to use another member, but not to restart this one.
+    return serializable
+        ? CompletableFuture.runAsync(this::readLocally, Runnable::run)
+        : member.router().readBarrier().thenCompose(passed -> readOnReadThread());
+  }
+
+  private CompletableFuture<Void> readOnReadThread() {
+    CompletableFuture<Void> read =
+        CompletableFuture.runAsync(this::readLocally, member.scheduler());
+    RaftRuntime.Timer timeout =
+        member
+            .timers()
+            .schedule(
+                member.router().timeout(),
+                () ->
+                    read.completeExceptionally(
+                        new IllegalStateException(
+                            "all kv-read threads are busy, or wait for the disk")));
+    return read.whenComplete((done, failure) -> timeout.cancel());
   }
 
   private void readLocally() {

@@ -116,6 +116,7 @@ class LeaseServiceTest {
                   new PeerCalls(new LoopbackNetwork(lane, id, handlers)),
                   runtime.random(),
                   reads,
+                  check -> CompletableFuture.runAsync(check, reads),
                   limit,
                   state::auth),
               CONFIG);

@@ -68,7 +68,7 @@ public final class KeepAlive implements Receiver<LeaseKeepAliveResponse> {
   }
 
   /** Returns the time of the latest successful renewal. */
-  long renewedNanos() {
+  public long renewedNanos() {
     return renewedNanos;
   }
 

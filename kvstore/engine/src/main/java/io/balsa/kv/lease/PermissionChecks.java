@@ -1,0 +1,70 @@
+package io.balsa.kv.lease;
+
+import io.balsa.kv.api.KvException;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/**
+ * Runs the permission checks of renewals, which read the leader's state for the clients of all members. A check that the read
+ * threads leave waiting is repeated on the apply thread. If it hangs there too, the leader is stalled, and hands over
+ * (decision 72). Thread-safe; never blocks.
+ */
+final class PermissionChecks {
+  private static final int OVERDUE_TICKS = 3;
+
+  private final Executor readThreads;
+  private final Function<Runnable, CompletableFuture<?>> applyThread;
+  private final Queue<Check> recent = new ConcurrentLinkedQueue<>();
+  private final AtomicLong ticks = new AtomicLong();
+
+  private record Check(Runnable body, CompletableFuture<Void> result, long dueTick)
+      implements Runnable {
+    @Override
+    public void run() {
+      try {
+        if (!result.isDone()) {
+          body.run();
+          result.complete(null);
+        }
+      } catch (RuntimeException | Error e) {
+        result.completeExceptionally(e);
+      }
+    }
+  }
+
+  /** @param applyThread returns a future that fails if the task isn't run in time */
+  PermissionChecks(Executor readThreads, Function<Runnable, CompletableFuture<?>> applyThread) {
+    this.readThreads = readThreads;
+    this.applyThread = applyThread;
+  }
+
+  /** The future fails with the exception of the check, which may run twice. */
+  CompletableFuture<Void> run(Runnable body) {
+    Check check = new Check(body, new CompletableFuture<>(), ticks.get() + OVERDUE_TICKS);
+    try {
+      readThreads.execute(check);
+      recent.add(check);
+    } catch (KvException refused) {
+      var unused =
+          applyThread
+              .apply(check)
+              .whenComplete((done, failure) -> check.result().completeExceptionally(refused));
+    }
+    return check.result();
+  }
+
+  /** Must be called on one thread, every {@link LeaseConfig#tick}. */
+  void tick() {
+    long now = ticks.incrementAndGet();
+    while (!recent.isEmpty() && recent.element().dueTick() <= now) {
+      Check check = recent.remove();
+      if (!check.result().isDone()) {
+        var unused = applyThread.apply(check);
+      }
+    }
+  }
+}
