@@ -96,8 +96,7 @@ public final class Engine {
         new DiskMonitor(
             runtime, parts.node(), parts.self(), peers, parts.volumes(), quota.quotaBytes());
     // The store's quota comes last, because it counts each command that it admits.
-    RequestRouter admitting =
-        router.withAdmission(prefixQuotas.and(disk::refusal).and(quota::refusal));
+    RequestRouter admitting = router.withAdmission(quota.after(prefixQuotas.and(disk::refusal)));
     ClusterMembers members = new ClusterMembers(parts.self(), known, parts.replica());
     this.context = newContext(parts, members, admitting, reads);
     resources.add("the timers", context.timers()::shutdown);

@@ -6,6 +6,7 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.model.SpaceCost;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.state.StateSpace;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.spi.RaftRuntime;
@@ -52,6 +53,7 @@ public final class DiskMonitor {
   private volatile long allowedBytes = Long.MAX_VALUE;
 
   // The following fields are used only by measure().
+  private final RecoveringFollowers recovering = new RecoveringFollowers();
   private boolean isShort;
   private long nextTransferNanos;
 
@@ -103,7 +105,7 @@ public final class DiskMonitor {
   /** Returns the error to reject a command with, or empty to admit it. Never blocks. */
   public Optional<KvError> refusal(KvCommandOrBuilder command) {
     long allowed = allowedBytes;
-    long cost = allowed == Long.MAX_VALUE ? 0 : COPIES_MAX * SpaceCost.of(command);
+    long cost = allowed == Long.MAX_VALUE ? 0 : costOf(command);
     if (cost == 0 || admittedBytes.addAndGet(cost) <= allowed) {
       return Optional.empty();
     }
@@ -111,8 +113,12 @@ public final class DiskMonitor {
     return Optional.of(KvError.NO_SPACE);
   }
 
-  /**
-   * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
+  private static long costOf(KvCommandOrBuilder command) {
+    return COPIES_MAX * SpaceCost.of(command)
+        + SpaceCost.ofPuts(command, StateSpace::deletionBytesOf);
+  }
+
+  /** * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
    *
    * @param deletionBytes the space that deleting all keys needs. It counts as used, because a committed deletion that doesn't fit would
    *     stop all members, and the compaction that frees space could never follow
@@ -125,11 +131,11 @@ public final class DiskMonitor {
             Math.min(volumes.get(0).usableBytes() - deletionBytes, volumes.get(1).usableBytes()));
     headroomBytes = usable - plan.reserveBytes();
     setPressure(usable < plan.pressureBytes(isUnderPressure), usable);
-    node.limitLog(plan.logBytes(isUnderPressure));
     // The margin prevents the next put from starting the shortage again.
     setShort(headroomBytes <= (isShort ? plan.reserveBytes() / 4 : 0), usable);
 
     NodeStatus status = node.status();
+    node.limitLog(plan.logBytes(!keepsLogForFollower(status) && isUnderPressure));
     peers.update(status.membership(), isShort);
     admittedBytes.set(0);
     if (peers.isMajorityShort(status.membership(), isShort)) {
@@ -151,6 +157,15 @@ public final class DiskMonitor {
     if (isShort && status.isLeader() && runtime.nanoTime() - nextTransferNanos >= 0) {
       transferLeadership(status);
     }
+  }
+
+  /** With a short log, a follower's snapshots could repeat without end. A leader that is short of space hands over instead. */
+  private boolean keepsLogForFollower(NodeStatus status) {
+    if (isShort) {
+      recovering.clear();
+      return false;
+    }
+    return recovering.update(status.snapshotTransfers(), status.matchIndex(), status.commitIndex());
   }
 
   private void setPressure(boolean pressure, long usableBytes) {

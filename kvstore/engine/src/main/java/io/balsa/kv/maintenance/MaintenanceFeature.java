@@ -6,13 +6,17 @@ import io.balsa.kv.request.Feature;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.state.StateSpace;
+import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The Maintenance and Standby services, the storage quota, the disk, and the consistency check. Thread-safe. */
 public final class MaintenanceFeature implements Feature {
+  private static final Logger LOG = LoggerFactory.getLogger(MaintenanceFeature.class);
   private static final Duration MEASUREMENT_INTERVAL = Duration.ofMillis(250);
 
   private final QuotaEnforcer quota;
@@ -28,6 +32,9 @@ public final class MaintenanceFeature implements Feature {
   private final Duration comparisonPause;
   private final ConsistencyChecker checker;
   private final MaintenanceService service;
+
+  /** Used only by {@link #measure}. */
+  private long deletionBytes;
 
   /**
    * The feature runs the measurements of the quota and the disk.
@@ -63,13 +70,18 @@ public final class MaintenanceFeature implements Feature {
   public void start() {
     checker.start(comparisonPause);
     reclaimer.start();
-    disk.measure(space.deletionBytes());
+    measure();
     counting.repeat(MEASUREMENT_INTERVAL, quota::measure);
     measuring.repeat(MEASUREMENT_INTERVAL, this::measure);
   }
 
   private void measure() {
-    disk.measure(space.deletionBytes());
+    try {
+      deletionBytes = space.deletionBytes();
+    } catch (StorageException e) {
+      LOG.debug("keeping the previous size of the keys", e);
+    }
+    disk.measure(deletionBytes);
     snapshots.releaseSpace(disk.isUnderPressure());
   }
 

@@ -7,15 +7,17 @@ import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.state.KvStateMachine;
 import io.balsa.kv.state.rows.Alarm;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,7 +61,9 @@ public final class QuotaEnforcer {
   /** The total cost of the commands that were admitted since the latest measurement. */
   private final AtomicLong admittedBytes = new AtomicLong();
 
-  private final AtomicBoolean isUpdatingAlarm = new AtomicBoolean();
+  /** The latest update of an alarm. Never fails. */
+  private final AtomicReference<CompletableFuture<Void>> alarmUpdate =
+      new AtomicReference<>(CompletableFuture.completedFuture(null));
 
   /** The consecutive measurements that found an alarm although the store had room. Used only by {@link #measure}. */
   private int needlessAlarms;
@@ -78,6 +82,23 @@ public final class QuotaEnforcer {
     this.config = config;
 
     this.measuredWrittenBytes = state.applied().writtenBytes();
+  }
+
+  /**
+   * Returns a control that checks the quota after other checks. With manual disarming, a refusal waits for its alarm, because
+   * clients then expect to see the alarm at once, as with etcd.
+   */
+  public AdmissionControl after(AdmissionControl others) {
+    AdmissionControl all = others.and(this::refusal);
+    return config.manualDisarm()
+        ? command -> all.check(command).thenCompose(this::awaitAlarm)
+        : all;
+  }
+
+  private CompletableFuture<Optional<KvError>> awaitAlarm(Optional<KvError> refusal) {
+    return refusal.isEmpty()
+        ? AdmissionControl.admitted()
+        : latestUpdate().thenApply(done -> refusal);
   }
 
   /** Returns the error to reject a command with, or empty to admit it. */
@@ -161,12 +182,7 @@ public final class QuotaEnforcer {
         || state.alarms().find(self.value(), AlarmType.NOSPACE).isPresent()) {
       return;
     }
-    // With manual disarming, clients expect the alarm right after a rejected command, as from etcd.
-    updateAlarm(
-        () ->
-            config.manualDisarm()
-                ? raiseAt(compacted)
-                : router.readBarrier().thenCompose(passed -> raiseAt(compacted)));
+    updateAlarm(() -> router.readBarrier().thenCompose(passed -> raiseAt(compacted)));
   }
 
   private CompletableFuture<Void> raiseAt(long compacted) {
@@ -188,13 +204,18 @@ public final class QuotaEnforcer {
 
   /** Starts an update unless one is in progress. */
   private void updateAlarm(Supplier<CompletableFuture<?>> update) {
-    if (isUpdatingAlarm.compareAndSet(false, true)) {
+    CompletableFuture<Void> previous = latestUpdate();
+    if (previous.isDone() && alarmUpdate.compareAndSet(previous, new CompletableFuture<>())) {
       var unused = update.get().whenComplete((done, failure) -> onAlarmUpdated(failure));
     }
   }
 
+  private CompletableFuture<Void> latestUpdate() {
+    return Objects.requireNonNull(alarmUpdate.get());
+  }
+
   private void onAlarmUpdated(@Nullable Throwable failure) {
-    isUpdatingAlarm.set(false);
+    latestUpdate().complete(null);
     if (failure != null) {
       LOG.warn("failed to update the NOSPACE alarm: {}", failure.getMessage());
     }

@@ -2,6 +2,7 @@ package io.balsa.kv.state;
 
 import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.KvFailpoint;
+import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.state.history.Compactor;
 import io.balsa.kv.state.history.StatePublisher;
 import io.balsa.kv.state.rows.Tables;
@@ -21,9 +22,9 @@ import java.util.stream.Stream;
 public final class StateSpace {
   /**
    * A deletion repeats a key in an event, an index row and a tombstone, and its attachment to a lease in an undo row and two tombstones.
-   * Two more copies cover the other fields of these rows.
+   * Meanwhile, RocksDB can rewrite these rows and the old one, which takes four more copies. The last covers the other fields.
    */
-  private static final int COPIES_PER_DELETION = 5;
+  private static final int COPIES_PER_DELETION = 8;
 
   private static final List<RowRange> KEY_TABLES =
       Stream.of(Tables.allLatest(), Tables.allAttached())
@@ -39,8 +40,6 @@ public final class StateSpace {
 
   /** The live and dead bytes at the latest measurement. */
   private volatile long storedBytes;
-
-  private volatile long deletionBytes;
 
   /** The value of {@link #removedBytes} before the history was last rewritten. */
   private volatile long reclaimedBytes;
@@ -76,9 +75,14 @@ public final class StateSpace {
     return compactor.removedBytes() + compactor.keptDeletionBytes();
   }
 
-  /** The estimated disk space that a deletion of all keys would add, at the latest {@link #measure}. Never blocks. */
+  /** The estimated disk space that a deletion of all keys would add. May block. */
   public long deletionBytes() {
-    return deletionBytes;
+    return COPIES_PER_DELETION * store.keyBytes(KEY_TABLES);
+  }
+
+  /** The most that a put adds to {@link #deletionBytes()}. */
+  public static long deletionBytesOf(PutRequest put) {
+    return (long) COPIES_PER_DELETION * put.getKey().size() * (put.getLease() == 0 ? 1 : 2);
   }
 
   /** Whether {@link #liveBytes} includes no compacted history. Never blocks. */
@@ -91,10 +95,9 @@ public final class StateSpace {
     return store.sizeBytes();
   }
 
-  /** Updates {@link #totalBytes} and {@link #deletionBytes}. May block. */
+  /** Updates {@link #totalBytes}. May block. */
   public void measure() {
     storedBytes = store.appendOnlyBytes();
-    deletionBytes = COPIES_PER_DELETION * store.keyBytes(KEY_TABLES);
   }
 
   /** Frees the space of all deleted rows by rewriting all files. Blocks, while reads and writes continue. */

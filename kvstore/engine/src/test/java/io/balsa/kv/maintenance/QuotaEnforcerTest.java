@@ -16,6 +16,7 @@ import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.proto.command.SpaceReport;
+import io.balsa.kv.request.AdmissionControl;
 import io.balsa.kv.request.ImmediateReplica;
 import io.balsa.kv.request.PrefixTraffic;
 import io.balsa.kv.request.RequestRouter;
@@ -40,13 +41,10 @@ class QuotaEnforcerTest {
   private final ManualRuntime runtime = new ManualRuntime(1);
 
   private final KvStateMachine state = KvStateMachine.on(new HeapStore(), KvStateConfig.DEFAULT);
+  private final ImmediateReplica replica = new ImmediateReplica(state);
   private final RequestRouter router =
       new RequestRouter(
-          runtime,
-          new ImmediateReplica(state),
-          1,
-          SELF,
-          new RequestRouter.Limits(1 << 20, Duration.ofSeconds(5)));
+          runtime, replica, 1, SELF, new RequestRouter.Limits(1 << 20, Duration.ofSeconds(5)));
 
   /** The clients' router, with admission control. */
   private RequestRouter admitted = router;
@@ -59,8 +57,7 @@ class QuotaEnforcerTest {
   }
 
   private RequestRouter admittedBy(QuotaEnforcer quota) {
-    return router.withAdmission(
-        command -> CompletableFuture.completedFuture(quota.refusal(command)));
+    return router.withAdmission(quota.after(command -> AdmissionControl.admitted()));
   }
 
   @Test
@@ -233,6 +230,22 @@ class QuotaEnforcerTest {
     QuotaEnforcer slow = enforcer(10_000, false);
     slow.measure();
     assertThat(slow.refusal(put("a"))).contains(KvError.NO_SPACE);
+    assertThat(noSpaceRaised()).isFalse();
+  }
+
+  @Test
+  void memberThatHasYetToApplyACompactionRaisesNoAlarmForManualDisarming() {
+    for (int i = 0; i < 20; i++) {
+      done(put("a"));
+    }
+    CompletableFuture<Void> caughtUp = replica.holdBarriers();
+    CompletableFuture<KvResult> refused = admittedBy(enforcer(10_000, true)).propose(put("a"));
+    assertThat(refused).as("the alarm, if any, precedes the response").isNotDone();
+
+    done(compact());
+    caughtUp.complete(null);
+
+    assertThat(refused).isCompletedExceptionally();
     assertThat(noSpaceRaised()).isFalse();
   }
 

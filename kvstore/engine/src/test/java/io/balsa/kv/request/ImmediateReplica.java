@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 /** A single-member cluster that commits and applies each command immediately. Thread-safe. */
 public final class ImmediateReplica implements Replica {
   private final KvStateMachine state;
+  private volatile CompletableFuture<Void> caughtUp = CompletableFuture.completedFuture(null);
 
   public ImmediateReplica(KvStateMachine state) {
     this.state = state;
@@ -27,7 +28,13 @@ public final class ImmediateReplica implements Replica {
 
   @Override
   public CompletableFuture<Long> readBarrier() {
-    return CompletableFuture.completedFuture(state.lastApplied().index());
+    return caughtUp.thenApply(done -> state.lastApplied().index());
+  }
+
+  /** Lets read barriers wait until the caller completes the returned future. */
+  public CompletableFuture<Void> holdBarriers() {
+    caughtUp = new CompletableFuture<>();
+    return caughtUp;
   }
 
   @Override

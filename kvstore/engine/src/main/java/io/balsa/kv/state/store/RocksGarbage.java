@@ -101,8 +101,15 @@ final class RocksGarbage {
 
   /** See {@link OrderedStore#keyBytes}. Takes the lower of two bounds: the compressed rows, and all uncompressed keys. */
   long keyBytes(List<RowRange> ranges) {
-    return Math.min(
-        ranges.stream().mapToLong(this::fileBytes).sum(), files(columns.general()).keyBytes());
+    ColumnFamilyHandle general = columns.general();
+    long unflushedRows =
+        property(general, "rocksdb.num-entries-active-mem-table")
+            + property(general, "rocksdb.num-entries-imm-mem-tables");
+    long unflushedBytes = property(general, "rocksdb.cur-size-all-mem-tables");
+    FileTotals files = files(general);
+    long flushed = Math.min(ranges.stream().mapToLong(this::fileBytes).sum(), files.keyBytes());
+    // The rows in memtables are assumed to resemble those in files.
+    return flushed + Math.min(unflushedBytes, flushed / Math.max(1, files.rows()) * unflushedRows);
   }
 
   private long fileBytes(RowRange range) {
