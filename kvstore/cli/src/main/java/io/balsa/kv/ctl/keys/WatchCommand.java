@@ -116,11 +116,17 @@ public final class WatchCommand implements Callable<Integer> {
   private void follow(WatchQueue stream, List<String> program)
       throws IOException, InterruptedException {
     Printer printer = client.printer();
+    boolean followsFragment = false;
     while (true) {
       WatchResponse response = stream.take();
+      boolean isFragment = followsFragment || response.getFragment();
+      followsFragment = response.getFragment();
       if (response.getCanceled()) {
         client.err().println("watch was canceled (" + reason(response) + ")");
       } else if (response.getEventsCount() == 0) {
+        if (isFragment) {
+          continue;
+        }
         printer.line("progress notify: " + response.getHeader().getRevision());
       }
       printer.print(Replies.of(response));
