@@ -8,6 +8,7 @@ import io.balsa.kv.testkit.cluster.ServerProgram;
 import io.balsa.kv.testkit.command.Commands;
 import io.balsa.kv.testkit.command.Narrator;
 import io.balsa.kv.testkit.process.Await;
+import io.balsa.kv.testkit.process.LogTail;
 import io.balsa.kv.testkit.process.ProcessRef;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -37,6 +40,9 @@ public final class MassDelete implements Callable<Integer> {
 
   /** A member is killed once the deletion has taken this fraction of the CPU time that the puts took. */
   private static final int KILL_AT_ONE_IN = 10;
+
+  private static final Pattern LEADERSHIP =
+      Pattern.compile("leader|election|no progress|in one task");
 
   private enum Kill {
     NONE,
@@ -87,6 +93,7 @@ public final class MassDelete implements Callable<Integer> {
       if (violation.isPresent()) {
         cluster.keepFiles();
         narrator.say(cluster.logs());
+        narrator.say(leadershipLines(testbed));
         narrator.failure("FAILED " + violation.get() + "\ndata and logs: " + cluster.dir());
         return 1;
       }
@@ -117,6 +124,8 @@ public final class MassDelete implements Callable<Integer> {
       awaitMiddleOfDeletion(testbed, watched, before, cpuOfPuts.dividedBy(KILL_AT_ONE_IN));
       restart(testbed, watched);
     }
+    long term =
+        kill == Kill.LEADER ? awaitNextLeader(testbed, caller, before) : before.getRaftTerm();
     if (kill == Kill.WATCHED) {
       Await.until("events arrive", testbed.patience(), () -> watcher.received() > count / 3);
       Testbed.require(watcher.received() < count, "the watch ended before the kill: use more keys");
@@ -129,9 +138,34 @@ public final class MassDelete implements Callable<Integer> {
     testbed.compareHashes();
     narrator.step("hashes", "equal on all members");
     narrator.step("lease", "alive; at most %.1f s between two renewals", lease.verify());
-    long terms = Testbed.status(testbed.leader()).getRaftTerm() - before.getRaftTerm();
-    Testbed.require(terms == 0 || kill == Kill.LEADER, "the term has increased by %d", terms);
-    narrator.step("elections", "%d", terms);
+    long terms = Testbed.status(testbed.leader()).getRaftTerm() - term;
+    Testbed.require(terms == 0, "the term has increased by %d under a running leader", terms);
+    narrator.step("elections", "%d", term - before.getRaftTerm());
+  }
+
+  /** Returns the term of the next leader. Its election takes several terms if the votes are split or slow. */
+  private static long awaitNextLeader(
+      Testbed testbed, MemberCalls survivor, StatusResponse before) {
+    Await.until(
+        "a new leader is elected",
+        testbed.patience(),
+        () -> {
+          StatusResponse now = Testbed.status(survivor);
+          return now.getLeader() != 0 && now.getRaftTerm() > before.getRaftTerm();
+        });
+    return Testbed.status(survivor).getRaftTerm();
+  }
+
+  private static String leadershipLines(Testbed testbed) {
+    return testbed.members().stream()
+        .map(MemberCalls::member)
+        .map(
+            member ->
+                LogTail.print(
+                    member.name() + " on leadership and stalls",
+                    member.logFile(),
+                    LEADERSHIP.asPredicate()))
+        .collect(Collectors.joining());
   }
 
   private void delete(Testbed testbed, MemberCalls caller, NumberedKeys keys) {
