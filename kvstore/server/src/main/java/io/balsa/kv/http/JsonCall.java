@@ -151,7 +151,7 @@ abstract class JsonCall implements CallTransport {
   private void parseNext() {
     while (nextRequest == null && !input.isEmpty()) {
       try {
-        nextRequest = input.element().next().map(EncodedRequest::of).orElse(null);
+        nextRequest = input.element().next().map(this::encode).orElse(null);
       } catch (InvalidProtocolBufferException e) {
         CallException invalid =
             new CallException(Code.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
@@ -164,13 +164,18 @@ abstract class JsonCall implements CallTransport {
       }
       if (nextRequest == null) {
         input.remove();
-      } else if (nextRequest.size() > gateway.messageBytesMax()) {
-        throw new CallException(
-            Code.RESOURCE_EXHAUSTED,
-            "grpc: received message larger than max (%d vs. %d)"
-                .formatted(nextRequest.size(), gateway.messageBytesMax()));
       }
     }
+  }
+
+  private EncodedRequest encode(Message request) {
+    if (request.getSerializedSize() > gateway.messageBytesMax()) {
+      throw new CallException(
+          Code.RESOURCE_EXHAUSTED,
+          "grpc: received message larger than max (%d vs. %d)"
+              .formatted(request.getSerializedSize(), gateway.messageBytesMax()));
+    }
+    return EncodedRequest.of(request);
   }
 
   /** Tells the handler that no request follows. Idempotent. */

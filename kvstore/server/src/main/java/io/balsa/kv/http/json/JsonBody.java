@@ -4,10 +4,18 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
+import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 
@@ -18,15 +26,15 @@ import java.util.function.IntConsumer;
 public final class JsonBody {
   private static final String WHITESPACE = " \t\r\n";
 
-  /** The limit for strings that aren't ASCII, because one wide character doubles the memory of the whole string. */
-  private static final int TEXT_BYTES_MAX = 64 << 10;
-
   private final byte[] body;
   private final Message prototype;
   private final IntConsumer elementLimit;
   private int position;
 
-  /** @param elementLimit receives the number of a request's array elements so far, and throws if they are too many */
+  /**
+   * @param body is overwritten
+   * @param elementLimit receives the number of a request's array elements so far, and throws if they are too many
+   */
   public JsonBody(byte[] body, Message prototype, IntConsumer elementLimit) {
     this.elementLimit = elementLimit;
     this.body = body;
@@ -49,7 +57,7 @@ public final class JsonBody {
       throw invalid("a request must begin with {");
     }
     try {
-      return Optional.of(RequestParser.parse(nextObject(), prototype, elementLimit));
+      return Optional.of(parseObject());
     } catch (CharacterCodingException e) {
       throw invalid("a request must be encoded in UTF-8");
     } catch (IOException e) {
@@ -57,37 +65,38 @@ public final class JsonBody {
     }
   }
 
-  /** Returns the next object, or the rest of the body if the object is incomplete. */
-  private Reader nextObject() throws IOException {
-    int start = position;
+  /** Parses the next object, or the rest of the body if the object is incomplete. */
+  private Message parseObject() throws IOException {
+    List<InputStream> pieces = new ArrayList<>();
+    Map<Integer, ByteBuffer> longStrings = new HashMap<>();
     JsonFramer framer = new JsonFramer();
-    boolean isComplete = false;
-    int stringStart = start;
-    int stringBytes = 0;
-    while (position < body.length && !isComplete) {
+    int pieceStart = position;
+    int stringStart = position;
+    int strings = 0;
+    for (boolean isComplete = false; position < body.length && !isComplete; position++) {
       boolean wasInString = framer.isInString();
-      isComplete = framer.advance(body[position++]);
-      if (wasInString) {
-        stringBytes = position - stringStart;
-      } else if (framer.isInString()) {
-        checkText(stringStart, stringBytes);
-        stringStart = position;
-        stringBytes = 0;
+      isComplete = framer.advance(body[position]);
+      if (!wasInString && framer.isInString()) {
+        stringStart = position + 1;
+        strings++;
+      } else if (wasInString
+          && !framer.isInString()
+          && position - stringStart > LongStrings.SHORT_BYTES_MAX) {
+        longStrings.put(strings, LongStrings.unescape(body, stringStart, position));
+        pieces.add(piece(pieceStart, stringStart));
+        pieceStart = position;
       }
     }
-    checkText(stringStart, stringBytes);
-    return new InputStreamReader(
-        new ByteArrayInputStream(body, start, position - start),
-        StandardCharsets.UTF_8.newDecoder());
+    pieces.add(piece(pieceStart, framer.isInString() ? stringStart : position));
+    Reader text =
+        new InputStreamReader(
+            new SequenceInputStream(Collections.enumeration(pieces)),
+            StandardCharsets.UTF_8.newDecoder());
+    return RequestParser.parse(text, longStrings, prototype, elementLimit);
   }
 
-  private void checkText(int start, int bytes) throws IOException {
-    for (int i = start + 3; bytes > TEXT_BYTES_MAX && i < start + bytes; i++) {
-      boolean isEscape = body[i - 3] == '\\' && body[i - 2] == 'u';
-      if ((body[i - 3] | body[i]) < 0 || (isEscape && (body[i - 1] != '0' || body[i] != '0'))) {
-        throw new IOException("a string of more than 64 KiB must be ASCII");
-      }
-    }
+  private InputStream piece(int start, int end) {
+    return new ByteArrayInputStream(body, start, end - start);
   }
 
   private static InvalidProtocolBufferException invalid(String reason) {

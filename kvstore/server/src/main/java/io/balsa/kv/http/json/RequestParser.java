@@ -16,8 +16,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.Reader;
 import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
@@ -55,18 +58,28 @@ final class RequestParser {
 
   private final JsonReader json;
   private final IntConsumer elementLimit;
+  private final Map<Integer, ByteBuffer> longStrings;
+  private int strings;
   private int elements;
   private int depth;
 
-  private RequestParser(Reader text, IntConsumer elementLimit) {
+  private RequestParser(
+      Reader text, Map<Integer, ByteBuffer> longStrings, IntConsumer elementLimit) {
+    this.longStrings = longStrings;
     this.elementLimit = elementLimit;
     json = new JsonReader(text);
     json.setStrictness(Strictness.STRICT);
   }
 
-  static Message parse(Reader text, Message prototype, IntConsumer elementLimit)
+  /** @param longStrings the strings that are empty in the text, by their number among all its strings and names, from 1 */
+  static Message parse(
+      Reader text,
+      Map<Integer, ByteBuffer> longStrings,
+      Message prototype,
+      IntConsumer elementLimit)
       throws IOException {
-    return new RequestParser(text, elementLimit).message(prototype.newBuilderForType());
+    return new RequestParser(text, longStrings, elementLimit)
+        .message(prototype.newBuilderForType());
   }
 
   private Message message(Message.Builder message) throws IOException {
@@ -135,7 +148,7 @@ final class RequestParser {
       case ENUM -> enumValue(field.getEnumType());
       case STRING -> {
         expect(JsonToken.STRING, "must be a string");
-        yield unicode(json.nextString());
+        yield unicode(string());
       }
       case BOOL -> {
         expect(JsonToken.BOOLEAN, "must be true or false, without quotes");
@@ -147,7 +160,7 @@ final class RequestParser {
 
   private @Nullable EnumValueDescriptor enumValue(EnumDescriptor type) throws IOException {
     if (json.peek() == JsonToken.STRING) {
-      return type.findValueByName(unicode(json.nextString()));
+      return type.findValueByName(unicode(string()));
     }
     expect(JsonToken.NUMBER, "must be a name or a number");
     return type.findValueByNumberCreatingIfUnknown((int) integer(INT32));
@@ -155,8 +168,12 @@ final class RequestParser {
 
   /** Accepts every notation of a whole number, with or without quotes. */
   private long integer(Range range) throws IOException {
-    JsonToken token = json.peek();
-    String text = token == JsonToken.NUMBER || token == JsonToken.STRING ? json.nextString() : "";
+    String text =
+        switch (json.peek()) {
+          case NUMBER -> json.nextString();
+          case STRING -> string();
+          default -> "";
+        };
     if (NUMBER.matcher(text).matches()) {
       BigDecimal number = new BigDecimal(text).stripTrailingZeros();
       if (range.hasInteger(number)) {
@@ -167,21 +184,43 @@ final class RequestParser {
   }
 
   /** Accepts both alphabets, and line breaks. As in etcd, the length with the line breaks decides about padding. */
+  @SuppressWarnings("ByteBufferBackingArray") // The buffers wrap whole arrays.
   private ByteString bytes() throws IOException {
     String rule = "must be a string in base64";
     expect(JsonToken.STRING, rule);
-    String text = json.nextString();
-    String digits = text.replace("\r", "").replace("\n", "");
-    if (text.length() % 4 == 0 ? digits.length() % 4 != 0 : digits.endsWith("=")) {
+    ByteBuffer shortText = ByteBuffer.wrap(json.nextString().getBytes(StandardCharsets.ISO_8859_1));
+    ByteBuffer text = longStrings.getOrDefault(++strings, shortText);
+    byte[] digits = text.array();
+    int start = text.position();
+    int length = 0;
+    boolean isUrlSafe = false;
+    for (int at = start, end = text.limit(); at < end; at++) {
+      byte next = digits[at];
+      if (next != '\r' && next != '\n') {
+        isUrlSafe |= next == '-' || next == '_';
+        digits[start + length++] = next;
+      }
+    }
+    boolean isPadded = length > 0 && digits[start + length - 1] == '=';
+    if (text.remaining() % 4 == 0 ? length % 4 != 0 : isPadded) {
       throw invalid(rule + ", with complete padding and without line breaks");
     }
-    boolean isUrlSafe = digits.contains("-") || digits.contains("_");
     try {
       return UnsafeByteOperations.unsafeWrap(
-          (isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(digits));
+          (isUrlSafe ? Base64.getUrlDecoder() : Base64.getDecoder())
+              .decode(text.limit(start + length)));
     } catch (IllegalArgumentException e) {
       throw invalid(rule);
     }
+  }
+
+  @SuppressWarnings("ByteBufferBackingArray") // The buffers wrap whole arrays.
+  private String string() throws IOException {
+    String shortText = json.nextString();
+    ByteBuffer text = longStrings.get(++strings);
+    return text == null
+        ? shortText
+        : new String(text.array(), text.position(), text.remaining(), StandardCharsets.US_ASCII);
   }
 
   /** Skips a value. Unlike {@link JsonReader#skipValue}, validates its strings. The reader limits the depth. */
@@ -202,7 +241,7 @@ final class RequestParser {
         }
         json.endArray();
       }
-      case STRING -> unicode(json.nextString());
+      case STRING -> unicode(string());
       default -> json.skipValue();
     }
   }
@@ -210,7 +249,7 @@ final class RequestParser {
   /** Limits the length, because errors repeat the names of all enclosing fields. */
   private String name() throws IOException {
     String name = json.nextName();
-    if (name.length() > NAME_LENGTH_MAX) {
+    if (longStrings.containsKey(++strings) || name.length() > NAME_LENGTH_MAX) {
       throw new MalformedJsonException("the name of a field is too long");
     }
     return unicode(name);

@@ -7,14 +7,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import com.sun.management.ThreadMXBean;
 import io.balsa.kv.api.ApiServices;
 import io.balsa.kv.call.Rpc;
+import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthUserGetRequest;
 import io.balsa.kv.proto.LeaseKeepAliveRequest;
 import io.balsa.kv.proto.MemberRemoveRequest;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.TxnRequest;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -218,5 +221,40 @@ final class JsonBodyTest {
                                 count -> {})
                             ::next)
                     .hasMessageEndingWith(reason));
+  }
+
+  @Test
+  void longStringsAreUnescapedLikeShortOnes() throws Exception {
+    Message user = AuthUserAddRequest.getDefaultInstance();
+    for (String text : List.of("a", "a".repeat(70_000))) {
+      String json = "{\"x\":[\"%1$s\",1,\"\"],\"name\":\"%1$s%2$s\",\"password\":\"p\"}";
+      assertThat(body(json.formatted(text, "\\\"\\\\\\/\\b\\f\\n\\r\\t\\u004A"), user).next())
+          .contains(
+              AuthUserAddRequest.newBuilder()
+                  .setName(text + "\"\\/\b\f\n\r\tJ")
+                  .setPassword("p")
+                  .build());
+      for (String invalid : List.of("\\x", "\n", "\\u00", "\\u+041", "\\'")) {
+        assertThatThrownBy(body(json.formatted(text, invalid), user)::next)
+            .hasMessageStartingWith("invalid JSON");
+      }
+      assertThatThrownBy(body("{\"name\":\"" + text, user)::next)
+          .hasMessageStartingWith("invalid JSON");
+    }
+  }
+
+  @Test
+  void longValueIsDecodedWithoutCopies() throws Exception {
+    Message put = PutRequest.getDefaultInstance();
+    var unused = body("{\"value\":\"AAAA\"}", put).next(); // Loads the classes.
+    JsonBody body =
+        body("{\"lease\":7,\"value\":\"\\r\\n\\r\\n" + "YWJj".repeat(1_000_000) + "\"}", put);
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    PutRequest request = (PutRequest) body.next().orElseThrow();
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4_000_000);
+    assertThat(request.getValue().toStringUtf8()).isEqualTo("abc".repeat(1_000_000));
   }
 }
