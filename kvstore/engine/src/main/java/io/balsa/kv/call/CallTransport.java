@@ -52,7 +52,7 @@ public interface CallTransport {
      */
     boolean acceptsLargeInput();
 
-    /** Fails the call, because a request is malformed. */
+    /** Fails the call, for example because a request is malformed. May be called on any thread. */
     void fail(Throwable failure);
 
     /** Reports that all requests were delivered. */

@@ -153,7 +153,7 @@ final class TcpFrontend implements Frontend {
             httpSockets.isEmpty() ? endpoint.handler() : this::rejectHttp,
             limits);
     resources.add("the client port", port::close);
-    onServing.accept(serveInProcess(context, dispatcher));
+    onServing.accept(serveInProcess(context, dispatcher, limits));
     log.info(
         "member {} ({}) of cluster {} listens for clients on {}",
         config.name(),
@@ -203,10 +203,14 @@ final class TcpFrontend implements Frontend {
   }
 
   /** Serves clients in this JVM. Their callbacks may block, so the number of threads is unlimited. */
-  private InProcessChannel serveInProcess(MemberContext context, Dispatcher dispatcher) {
+  private InProcessChannel serveInProcess(
+      MemberContext context, Dispatcher dispatcher, ClientLimits limits) {
     Executor callbacks = context.runtime().pool("balsa-client", Integer.MAX_VALUE);
     InProcessChannel channel = new InProcessChannel(dispatcher, callbacks);
     resources.add("the in-process clients", channel::close);
+    context
+        .timers()
+        .repeat(limits.progressInterval(), () -> channel.checkProgress(limits.memory()));
     return channel;
   }
 

@@ -68,32 +68,46 @@ final class GrpcCall implements CallTransport {
     if (socket != null && !session.hasUser()) {
       socket.attr(STARTED).set(events);
     }
-    return new ServerCall.Listener<>() {
-      @Override
-      public void onMessage(Q request) {
-        ((RequestMarshaller.Unread) request).deliverTo(events);
-      }
+    return new Events<>(events);
+  }
 
-      @Override
-      public void onHalfClose() {
-        events.onHalfClose();
-      }
+  /** Passes gRPC's events on to the dispatched call. */
+  static final class Events<Q> extends ServerCall.Listener<Q> {
+    private final CallTransport.Listener events;
 
-      @Override
-      public void onReady() {
-        events.onReady();
-      }
+    private Events(CallTransport.Listener events) {
+      this.events = events;
+    }
 
-      @Override
-      public void onCancel() {
-        events.onEnd();
-      }
+    /** Fails the call. Thread-safe. */
+    void fail(Throwable failure) {
+      events.fail(failure);
+    }
 
-      @Override
-      public void onComplete() {
-        events.onEnd();
-      }
-    };
+    @Override
+    public void onMessage(Q request) {
+      ((RequestMarshaller.Unread) request).deliverTo(events);
+    }
+
+    @Override
+    public void onHalfClose() {
+      events.onHalfClose();
+    }
+
+    @Override
+    public void onReady() {
+      events.onReady();
+    }
+
+    @Override
+    public void onCancel() {
+      events.onEnd();
+    }
+
+    @Override
+    public void onComplete() {
+      events.onEnd();
+    }
   }
 
   static Connection connection(ServerCall<?, ?> call) {

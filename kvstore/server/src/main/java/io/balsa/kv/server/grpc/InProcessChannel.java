@@ -1,6 +1,7 @@
 package io.balsa.kv.server.grpc;
 
 import io.balsa.kv.call.Dispatcher;
+import io.balsa.kv.rpc.ClientMemory;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class InProcessChannel implements AutoCloseable {
   private final Dispatcher dispatcher;
   private final Executor callbacks;
+  private final InProcessMonitor monitor = new InProcessMonitor();
 
   // Guarded by this. Created on demand, because most members never need them.
   private @Nullable Server server;
@@ -35,6 +37,7 @@ public final class InProcessChannel implements AutoCloseable {
       InProcessServerBuilder builder =
           InProcessServerBuilder.forName(name)
               .directExecutor()
+              .intercept(monitor)
               .addServices(GrpcServices.of(dispatcher));
       try {
         server = builder.build().start();
@@ -44,6 +47,11 @@ public final class InProcessChannel implements AutoCloseable {
       channel = InProcessChannelBuilder.forName(name).executor(callbacks).build();
     }
     return Optional.ofNullable(channel);
+  }
+
+  /** Ends the streams that make no progress, if others need their memory. Must be called at regular intervals. */
+  public void checkProgress(ClientMemory memory) {
+    monitor.checkProgress(memory);
   }
 
   /** Cancels all calls. Idempotent. */

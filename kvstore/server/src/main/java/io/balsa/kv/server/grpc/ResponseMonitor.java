@@ -20,7 +20,7 @@ final class ResponseMonitor {
   private static final int PROGRESS_BYTES_MIN = 64 << 10;
 
   /** The number of checks without progress after which a call is cancelled. */
-  private static final int STALLED_CHECKS_MAX = 3;
+  static final int STALLED_CHECKS_MAX = 3;
 
   private final CallGuard guard;
   private final Http2ConnectionHandler connection;

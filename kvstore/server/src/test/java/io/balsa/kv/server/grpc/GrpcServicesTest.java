@@ -9,12 +9,19 @@ import io.balsa.kv.call.Rpc;
 import io.balsa.kv.call.TestMember;
 import io.balsa.kv.proto.KVGrpc;
 import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.WatchResponse;
+import io.balsa.kv.rpc.ClientMemory;
+import io.balsa.kv.rpc.ClientRejections;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class GrpcServicesTest {
@@ -51,6 +58,35 @@ final class GrpcServicesTest {
                   ClientCalls.blockingUnaryCall(
                       server.open().orElseThrow(), method, CallOptions.DEFAULT, request))
           .hasMessageStartingWith("INTERNAL: grpc: error unmarshalling request: ");
+    }
+  }
+
+  @Test
+  void unreadStreamInThisProcessEndsOnlyIfMemoryIsShort() {
+    MemoryBudget budget = new MemoryBudget(1 << 20);
+    ClientMemory memory = new ClientMemory(budget, budget, budget, budget, new ClientRejections());
+    TestMember member = new TestMember(budget);
+    member.handlers.bidi(
+        Rpc.WATCH,
+        call -> {
+          call.memory().reservation().set(1000);
+          call.send(WatchResponse.getDefaultInstance());
+        });
+    try (InProcessChannel server = new InProcessChannel(member.dispatcher, Runnable::run)) {
+      for (int requested : List.of(0, 2)) {
+        var call =
+            server.open().orElseThrow().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        call.start(new ClientCall.Listener<>() {}, new Metadata());
+        call.request(requested);
+      }
+      IntStream.range(0, 5).forEach(check -> server.checkProgress(memory));
+      assertThat(budget.used()).isEqualTo(2000);
+
+      try (MemoryBudget.Reservation others = budget.open()) {
+        others.set(budget.bytesMax());
+        IntStream.range(0, 5).forEach(check -> server.checkProgress(memory));
+      }
+      assertThat(budget.used()).isEqualTo(1000);
     }
   }
 
