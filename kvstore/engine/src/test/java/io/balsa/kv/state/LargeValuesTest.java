@@ -183,7 +183,7 @@ final class LargeValuesTest {
       int size = view.encodedRange(all, ResultMemory.UNLIMITED).size();
       assertThat(view.encodedRange(all, ResultMemory.of(size + 100)).size()).isEqualTo(size);
       RangeRequest sorted = all.toBuilder().setSortTarget(SortTarget.VERSION).build();
-      assertThat(view.encodedRange(sorted, ResultMemory.of(size + 200 * KEYS)).size())
+      assertThat(view.encodedRange(sorted, ResultMemory.of(size + 280 * KEYS)).size())
           .as("the memory of sorted keys is reserved once")
           .isEqualTo(size);
       assertThatExceptionOfType(ResponseTooLargeException.class)

@@ -9,7 +9,7 @@ import io.balsa.kv.state.rows.VersionRow;
 /** Receives the keys of a range response, in the order in which the response contains them. Not thread-safe. */
 public interface RangeSink {
   /** The estimated heap size of a {@link KeyValue} without its key and value. */
-  int KEY_OVERHEAD_BYTES = 120;
+  int KEY_OVERHEAD_BYTES = 200;
 
   void add(KeyValue kv);
 
