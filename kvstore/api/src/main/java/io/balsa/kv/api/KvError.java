@@ -30,6 +30,9 @@ public enum KvError {
   TOO_MANY_COPIES(
       Code.INVALID_ARGUMENT,
       "etcdserver: the puts with ignore_value in txn request copy more than 16 MiB: split it"),
+  STANDBY_HEAP_TOO_SMALL(
+      Code.RESOURCE_EXHAUSTED,
+      "etcdserver: the standby cluster has no memory for the source's leases or users: increase BALSA_HEAP on all its members, and follow again"),
   TOO_MANY_ALARMS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many alarms: disarm some first"),
   LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),

@@ -6,6 +6,7 @@ import io.balsa.kv.api.KvError;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.auth.AuthFeature;
 import io.balsa.kv.backup.BackupFeature;
+import io.balsa.kv.backup.StandbyService;
 import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.call.Dispatcher;
 import io.balsa.kv.call.ElementLimit;
@@ -109,7 +110,8 @@ public final class Engine {
     ClusterMemory smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
-    LeaseFeature leases = new LeaseFeature(context, peers, config.leases(), smallest);
+    LeaseFeature leases =
+        new LeaseFeature(context, peers, config.leases(), config.memory(), smallest);
     WatchFeature watches =
         new WatchFeature(context, parts.events(), config.watch(), auth.authenticator());
     BackupFeature backup = new BackupFeature(context, config.backup());
@@ -127,6 +129,7 @@ public final class Engine {
                 context, quota, disk, peers, parts.comparisonPause(), parts.roundTrips()),
             new KvService(context, validator),
             new LockFeature(context, validator, leases, watches),
+            new StandbyService(context, smallest),
             backup,
             admin);
     this.features = Stream.concat(own.stream(), parts.portFeatures().stream()).toList();

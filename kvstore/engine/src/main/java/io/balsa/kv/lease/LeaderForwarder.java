@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +37,17 @@ final class LeaderForwarder {
   private final PeerCalls peers;
   private final Replica replica;
   private final RequestRouter router;
+  private final ConcurrencyLimit served;
 
   /** The forwarded calls in flight, with the members that they were sent to. */
   private final Map<CompletableFuture<?>, NodeId> inFlight =
       Collections.synchronizedMap(new LinkedHashMap<>());
 
-  LeaderForwarder(PeerCalls peers, RequestRouter router) {
+  /** @param servedMax the number of forwarded calls in progress, beyond which the other members must retry */
+  LeaderForwarder(PeerCalls peers, RequestRouter router, LongSupplier servedMax) {
+    this.served =
+        new ConcurrencyLimit(
+            servedMax, () -> new CallException(Code.UNAVAILABLE, "too many forwarded calls"));
     this.peers = peers;
     this.replica = router.replica();
     this.router = router;
@@ -53,9 +59,11 @@ final class LeaderForwarder {
     peers.serve(
         method,
         (request, caller) ->
-            ifTransient(
-                local.handle(request, caller),
-                () -> failedFuture(KvError.LEADER_CHANGED.exception())));
+            served.admit(
+                () ->
+                    ifTransient(
+                        local.handle(request, caller),
+                        () -> failedFuture(KvError.LEADER_CHANGED.exception()))));
   }
 
   /** @param local runs the call on this member; fails with NOT_LEADER or LEADER_CHANGED if this member doesn't lead */

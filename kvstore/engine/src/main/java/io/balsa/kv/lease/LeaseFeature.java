@@ -1,6 +1,7 @@
 package io.balsa.kv.lease;
 
 import io.balsa.kv.call.Handlers;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.command.KvCommand;
@@ -21,9 +22,15 @@ public final class LeaseFeature implements Feature {
   private final Lessor lessor;
   private final PermissionChecks checks;
   private final LeaseService service;
+  private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+  private final CompletableFuture<Void> heapChecked;
 
   public LeaseFeature(
-      MemberContext context, PeerCalls peers, LeaseConfig config, ClusterMemory smallest) {
+      MemberContext context,
+      PeerCalls peers,
+      LeaseConfig config,
+      MemoryPlan plan,
+      ClusterMemory smallest) {
     this.config = config;
     RaftRuntime runtime = context.runtime();
     this.lane = runtime.lane("lessor");
@@ -45,6 +52,11 @@ public final class LeaseFeature implements Feature {
     LeaseLimit limit =
         new LeaseLimit(
             context.state().leases(), context.memory().leases(), smallest::leaseBytesMax);
+    // The state machine checks only whole states, but a new member may receive everything from the
+    // log.
+    this.heapChecked =
+        caughtUp.thenRun(
+            () -> plan.requireRoomFor(limit.count(), context.state().auth().heapBytes()));
     context.state().addListener(lessor);
     context.state().addListener(limit);
     context.node().addListener(lessor::onStatus);
@@ -85,6 +97,16 @@ public final class LeaseFeature implements Feature {
     service.servePeers();
     lane.repeat(config.tick(), lessor::tick);
     lane.repeat(config.tick(), checks::tick);
+  }
+
+  @Override
+  public void onReady() {
+    caughtUp.complete(null);
+  }
+
+  @Override
+  public CompletableFuture<Void> failure() {
+    return heapChecked;
   }
 
   @Override

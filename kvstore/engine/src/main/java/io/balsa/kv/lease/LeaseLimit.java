@@ -1,5 +1,7 @@
 package io.balsa.kv.lease;
 
+import static io.balsa.kv.model.MemoryPlan.LEASE_BYTES;
+
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.state.ApplyListener;
 import io.balsa.kv.state.LeaseView;
@@ -12,13 +14,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Limits the number of leases, because the leader keeps the deadlines of all leases on the heap. Every member counts the
  * memory that it would need as the leader. Leases that are being granted aren't counted yet, so the limit can be exceeded
- * slightly. The limit is checked only by the member that proposes a lease, never when a lease is applied, so members with
+ * by {@link #grantsMax} for each member. The limit is checked only by the member that proposes a lease, never when a lease is applied, so members with
  * different heaps still have the same state. Thread-safe.
  */
 final class LeaseLimit implements ApplyListener {
-  /** The heap size of a lease: about 224 bytes in the {@link LeaseExpiryQueue}, and a reserve for the growth of its table. */
-  static final int LEASE_BYTES = 256;
-
   private static final Logger LOG = LoggerFactory.getLogger(LeaseLimit.class);
 
   private final LeaseView leases;
@@ -65,6 +64,20 @@ final class LeaseLimit implements ApplyListener {
           newCount,
           leasesMax);
     }
+  }
+
+  long count() {
+    return count;
+  }
+
+  /** The grants that this member may have in flight. Its limit for calls could exceed all leases of a smaller member. */
+  long grantsMax() {
+    return clusterBytesMax.getAsLong() / LEASE_BYTES / 2;
+  }
+
+  /** The calls that this member answers for all others at once. Their clients are charged only on those members. */
+  long forwardedCallsMax() {
+    return budget.bytesMax() / LEASE_BYTES / 2;
   }
 
   /** Returns whether another lease may be granted. */

@@ -28,6 +28,7 @@ import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
+import io.balsa.kv.state.KvResult;
 import io.balsa.kv.state.LeaseView;
 import io.balsa.kv.state.auth.AuthState;
 import io.balsa.kv.state.auth.Permissions;
@@ -59,6 +60,7 @@ public final class LeaseService {
   private final Scheduler reads;
   private final Function<Runnable, CompletableFuture<Void>> checks;
   private final LeaseLimit limit;
+  private final ConcurrencyLimit grants;
   private final Supplier<AuthState> auth;
   private final LeaderForwarder forwarder;
   private final RandomGenerator random;
@@ -87,7 +89,8 @@ public final class LeaseService {
     this.checks = parts.checks();
     this.limit = parts.limit();
     this.auth = parts.auth();
-    this.forwarder = new LeaderForwarder(parts.peers(), router);
+    this.forwarder = new LeaderForwarder(parts.peers(), router, limit::forwardedCallsMax);
+    this.grants = new ConcurrencyLimit(limit::grantsMax, KvError.TOO_MANY_REQUESTS::exception);
     this.random = parts.random();
   }
 
@@ -128,18 +131,18 @@ public final class LeaseService {
     if (isIdGenerated) {
       grant.setID(random.nextLong(1, Long.MAX_VALUE));
     }
-    return router
-        .propose(
-            origin.toBuilder().setLeaseGrant(grant),
-            result -> {
-              LeaseGrantResponse response = CommandResults.of(result, LeaseGrantResponse.class);
-              return response.toBuilder().setHeader(withMember(response.getHeader())).build();
-            })
+    return grants
+        .admit(() -> router.propose(origin.toBuilder().setLeaseGrant(grant), this::granted))
         .exceptionallyCompose(
             failure ->
                 isIdGenerated && isLeaseExists(failure)
                     ? grant(request, origin)
                     : CompletableFuture.failedFuture(failure));
+  }
+
+  private LeaseGrantResponse granted(KvResult result) {
+    LeaseGrantResponse response = CommandResults.of(result, LeaseGrantResponse.class);
+    return response.toBuilder().setHeader(withMember(response.getHeader())).build();
   }
 
   private static boolean isLeaseExists(Throwable failure) {

@@ -82,6 +82,8 @@ public final class Lessor implements ApplyListener {
   /** The number of leases that {@link #sortByExpiry} reads before it releases the lock for other threads. */
   private static final int LOCK_BATCH = 1000;
 
+  private static final int AWAITING_REVOCATION_MAX = 256;
+
   private final Replica replica;
   private final LeaseView leases;
   private final LeaseConfig config;
@@ -90,6 +92,10 @@ public final class Lessor implements ApplyListener {
   private final LeadershipConfirmation leadership;
   private final WaitingRenewals waiting;
   private final Object lock = new Object();
+
+  /** The renewals of expired leases, which outlive their calls while revocations are blocked. Further callers retry. */
+  private final ConcurrencyLimit awaitingRevocation =
+      new ConcurrencyLimit(() -> AWAITING_REVOCATION_MAX, KvError.LEADER_CHANGED::exception);
 
   /** The current term's deadlines; null if this member doesn't lead. {@link #lock} guards the field and its content. */
   private @Nullable LeaseExpiryQueue expiryQueue;
@@ -277,7 +283,10 @@ public final class Lessor implements ApplyListener {
           return CompletableFuture.completedFuture(lease.ttlSeconds);
         }
       }
-      clearedOrEnded = lease.addWaitingRenewal();
+      clearedOrEnded =
+          lease.isExpired
+              ? awaitingRevocation.admit(lease::addWaitingRenewal)
+              : lease.addWaitingRenewal();
     }
     background.execute(() -> proposeCheckpoint(queue));
     return clearedOrEnded.thenCompose(done -> renewAsLeader(id, term));

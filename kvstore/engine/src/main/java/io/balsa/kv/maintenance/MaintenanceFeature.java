@@ -14,7 +14,7 @@ import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Maintenance and Standby services, the storage quota, the disk, and the consistency check. Thread-safe. */
+/** The Maintenance service, the storage quota, the disk, and the consistency check. Thread-safe. */
 public final class MaintenanceFeature implements Feature {
   private static final Logger LOG = LoggerFactory.getLogger(MaintenanceFeature.class);
   private static final Duration MEASUREMENT_INTERVAL = Duration.ofMillis(250);

@@ -23,8 +23,6 @@ import io.balsa.kv.proto.ResponseHeader;
 import io.balsa.kv.proto.SnapshotRequest;
 import io.balsa.kv.proto.SnapshotResponse;
 import io.balsa.kv.proto.StatusResponse;
-import io.balsa.kv.proto.command.CommandDone;
-import io.balsa.kv.proto.command.FollowedChanges;
 import io.balsa.kv.request.DiagnosticLane;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.RequestRouter;
@@ -37,7 +35,7 @@ import io.balsa.kv.state.rows.Alarm;
 import io.balsa.raft.NodeStatus;
 import java.util.concurrent.CompletableFuture;
 
-/** The Maintenance service of the etcd v3 API, and the Standby service. Handlers run on event loops and don't block. */
+/** The Maintenance service of the etcd v3 API. Handlers run on event loops and don't block. */
 public final class MaintenanceService implements AutoCloseable {
   private final MemberContext member;
   private final RequestRouter router;
@@ -76,7 +74,6 @@ public final class MaintenanceService implements AutoCloseable {
     handlers.stream(Rpc.SNAPSHOT, this::snapshot);
     handlers.unary(Rpc.HASH_KV, this::hashKV);
     handlers.unary(Rpc.MOVE_LEADER, this::moveLeader);
-    handlers.unary(Rpc.FOLLOW, this::follow);
   }
 
   private StatusResponse status() {
@@ -177,13 +174,6 @@ public final class MaintenanceService implements AutoCloseable {
   private CompletableFuture<MoveLeaderResponse> moveLeader(MoveLeaderRequest request, Call call) {
     MemberId target = new MemberId(request.getTargetID());
     return LeadershipMover.to(target, member, call.caller());
-  }
-
-  /** Receives the changes of the cluster that a standby cluster follows. */
-  private CompletableFuture<CommandDone> follow(FollowedChanges changes, Call call) {
-    return router
-        .propose(call.command().setFollowedChanges(changes))
-        .thenApply(result -> CommandResults.of(result, CommandDone.class));
   }
 
   private ResponseHeader.Builder header() {

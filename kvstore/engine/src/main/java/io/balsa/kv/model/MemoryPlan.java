@@ -1,5 +1,6 @@
 package io.balsa.kv.model;
 
+import io.balsa.raft.model.InvalidConfigException;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -21,6 +22,9 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
 
   /** With less to share, a member couldn't serve a few dozen clients. */
   private static final long SHARED_BYTES_MIN = 4 * MIB;
+
+  /** The heap size of a lease: about 224 bytes in the leader's queue, and a reserve for the growth of its table. */
+  public static final int LEASE_BYTES = 256;
 
   /** The plan of a member with a heap of 512 MiB and the default limit for requests. */
   public static final MemoryPlan DEFAULT = new MemoryPlan(512 * MIB, 1600 << 10);
@@ -122,6 +126,30 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return (long) part.commands * commandBytes
         + base / 100 * part.percent
         + (shared - base) / 100 * part.percentBeyondBase;
+  }
+
+  /**
+   * Checks that the heap can hold existing leases and users. They may exceed their parts more than five times, so a member
+   * accepts what concurrent grants have added beyond its limits.
+   *
+   * @throws InvalidConfigException if they would leave no room for the caches and queues
+   */
+  public void requireRoomFor(long leases, long userBytes) {
+    if (leases * LEASE_BYTES + userBytes <= (heapBytes - IDLE_BYTES) / 3 * 2) {
+      return;
+    }
+    MemoryPlan needed = this;
+    while (needed.bytes(Part.LEASES) < leases * LEASE_BYTES
+        || needed.bytes(Part.USERS) < userBytes) {
+      long larger = needed.heapBytes + needed.heapBytes / 16;
+      needed = new MemoryPlan(larger, larger, commandBytes, hasArchive);
+    }
+    long jvmBytes =
+        needed.heapBytes + needed.heapBytes / 8; // The collector keeps some space empty.
+    throw new InvalidConfigException(
+        ("a heap of %s can't hold %s leases and %s of users and roles. The data is intact: start this member"
+                + " with BALSA_HEAP=%sm, and raise --balsa-memory if it is set")
+            .formatted(mib(heapBytes), leases, mib(userBytes), jvmBytes / MIB));
   }
 
   /** The heap for the chunks of the snapshots that are being sent or received. */

@@ -18,7 +18,15 @@ public record ApplyHooks(
     Supplier<ResultMemory> responseMemory,
     LongSupplier nanoClock,
     LongConsumer storeWrites,
-    ApplyTimer applies) {
+    ApplyTimer applies,
+    HeapCheck heap) {
+  /** Called before a stored or received state is loaded. Throws an exception to refuse the state. */
+  public interface HeapCheck {
+    HeapCheck NONE = (leases, userBytes) -> {};
+
+    void requireRoomFor(long leases, long userBytes);
+  }
+
   /** Receives the duration of each call in which Raft has applied commands. */
   public interface ApplyTimer {
     /** Called before the commands have any effect. */
@@ -33,6 +41,7 @@ public record ApplyHooks(
         () -> ResultMemory.of(responseBytes),
         () -> 0,
         nanos -> {},
-        (commands, through, nanos) -> {});
+        (commands, through, nanos) -> {},
+        HeapCheck.NONE);
   }
 }

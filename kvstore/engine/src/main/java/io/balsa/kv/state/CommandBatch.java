@@ -109,6 +109,7 @@ final class CommandBatch {
   private final ResultMemory responseMemory;
   private boolean isResponseDropped;
   private boolean mayChangeTimeline;
+  private boolean hasRestartedLeases;
   private Optional<TimelineRow> newTimeline = Optional.empty();
 
   /** Whether the current command was translated from etcd's log. Other members may have imported its effect. */
@@ -188,7 +189,12 @@ final class CommandBatch {
   }
 
   boolean isFull() {
-    return rows.isFull() || eventBytes > eventBytesMax / 2;
+    return rows.isFull() || eventBytes > eventBytesMax / 2 || hasRestartedLeases;
+  }
+
+  /** Whether the last command has begun a new incarnation of every lease. These are too many for {@link #notifications}. */
+  boolean hasRestartedLeases() {
+    return hasRestartedLeases;
   }
 
   EntryId entry() {
@@ -375,8 +381,10 @@ final class CommandBatch {
     rows.delete(Tables.STANDBY);
     alarms = alarms.withStandby(false);
     for (LeaseRecord lease : LeaseTable.all(rows)) {
-      startLease(lease.id(), lease.grantedTtlSeconds());
+      LeaseTable.store(
+          rows, new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), 0, entry.index()));
     }
+    hasRestartedLeases = true;
   }
 
   private Message applyKeyCommand(KvCommand command) {

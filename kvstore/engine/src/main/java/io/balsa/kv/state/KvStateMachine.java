@@ -20,6 +20,7 @@ import io.balsa.kv.state.rows.AlarmTable;
 import io.balsa.kv.state.rows.Alarms;
 import io.balsa.kv.state.rows.AppliedStateRow;
 import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.TimelineTable;
 import io.balsa.kv.state.rows.UndoLog;
@@ -100,7 +101,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     this.hooks = hooks;
     this.events = new HistoryReader(publisher);
     this.leases = new LeaseView(publisher, () -> alarms.isStandby());
-    publishStored();
+    publishStored(this::requireHeap);
     this.compactor = new Compactor(store, publisher, config.compaction());
     this.space = new StateSpace(store, publisher, compactor);
   }
@@ -136,10 +137,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     }
   }
 
-  private void publishStored() {
+  private void publishStored(Consumer<OrderedReader> check) {
     undoLog = UndoLog.open(store, config.limits().stepBytes());
     StoreSnapshot snapshot = store.snapshot();
     try {
+      check.accept(snapshot);
       alarms = AlarmTable.all(snapshot);
       timeline = TimelineTable.load(snapshot);
       AppliedStateRow state = AppliedStateRow.decode(snapshot.get(Tables.STATE));
@@ -150,6 +152,10 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
       snapshot.close();
       throw e;
     }
+  }
+
+  private void requireHeap(OrderedReader rows) {
+    hooks.heap().requireRoomFor(LeaseTable.count(rows), AuthTable.heapBytes(rows));
   }
 
   private void publish(StoreSnapshot snapshot, AppliedStateRow state, AuthState auth) {
@@ -392,6 +398,11 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
     for (Consumer<ApplyListener> notification : batch.notifications()) {
       notification.accept(listeners);
     }
+    if (batch.hasRestartedLeases()) {
+      try (StoreSnapshot rows = publisher.retain().snapshot()) {
+        LeaseTable.all(rows).forEach(lease -> listeners.onLeaseGranted(lease, true));
+      }
+    }
     if (batch.hasChangedKeys()) {
       listeners.onApplied(batch.revisions(), batch.newState().revision());
     }
@@ -424,7 +435,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
         () -> {
           synchronized (unpublishedWrite) {
             store.restore(snapshot, rows -> validate(rows, meta));
-            publishStored();
+            publishStored(validated -> {});
           }
         });
     listeners.onRestored();
@@ -434,7 +445,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
    * Validates a received state. Returns a write that sets the state's last applied entry to the snapshot's last entry;
    * any entries between them contain no commands.
    */
-  private static StoreWrites validate(OrderedReader rows, SnapshotMeta meta) {
+  private StoreWrites validate(OrderedReader rows, SnapshotMeta meta) {
     AppliedStateRow state = AppliedStateRow.decode(rows.get(Tables.STATE));
     if (state.applied().index() > meta.index()) {
       throw new StorageException(
@@ -443,6 +454,7 @@ public final class KvStateMachine implements DurableStateMachine<KvResult>, Auto
               + ", but its state already contains entry "
               + state.applied());
     }
+    requireHeap(rows);
     StoreWrites correction = new StoreWrites();
     if (!state.applied().equals(meta.last())) {
       correction.put(Tables.STATE, state.withApplied(meta.last()).encode());

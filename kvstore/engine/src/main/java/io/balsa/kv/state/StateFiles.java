@@ -119,7 +119,7 @@ public final class StateFiles {
                 .encode());
 
         // The old cluster may have renewed a lease after this state was saved.
-        LeaseTable.clearDeadlines(rows, writes);
+        LeaseTable.clearDeadlines(rows, store, config.limits().stepBytes());
         writes.delete(Tables.JOIN_FENCE); // An index of the former log.
         deleteAll(rows, Tables.allAlarms(), writes);
         StagedEvents.discard(rows, store);

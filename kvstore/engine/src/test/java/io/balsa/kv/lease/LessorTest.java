@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -196,6 +197,13 @@ class LessorTest {
       } while (standbyLessor.timeToLive(7).join().orElseThrow().remainingSeconds() > 0);
       advance(standbyLessor, 60_000);
       CompletableFuture<Long> earlyRenewal = standbyLessor.renew(7, "", PERMITTED);
+      assertThat(
+              Stream.generate(() -> standbyLessor.renew(7, "", PERMITTED))
+                  .limit(1000)
+                  .filter(renewal -> !renewal.isDone())
+                  .count())
+          .as("renewals that stay in memory until the promotion")
+          .isLessThan(300);
       follow(
           standbyLog,
           FollowedChanges.newBuilder().setPromoteAt(standby.events().currentRevision()));

@@ -42,7 +42,8 @@ public final class KvFixture implements AutoCloseable {
               () -> ResultMemory.of(this.responseBytes),
               () -> 0,
               nanos -> {},
-              (commands, through, nanos) -> {}));
+              (commands, through, nanos) -> {},
+              ApplyHooks.HeapCheck.NONE));
   long responseBytes = CONFIG.limits().responseBytes();
   public long term = 3;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.balsa.kv.model.CommandCodec;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RangeResponse;
@@ -16,6 +17,7 @@ import io.balsa.kv.state.store.RocksStore;
 import io.balsa.kv.state.store.StoreBackup;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.SnapshotMeta;
@@ -165,6 +167,31 @@ class SnapshotTest {
     }
   }
 
+  @Test
+  void snapshotWhoseUsersExceedTheHeapIsRefused() throws IOException {
+    ApplyHooks small =
+        new ApplyHooks(
+            () -> ResultMemory.UNLIMITED,
+            () -> 0,
+            nanos -> {},
+            (commands, through, nanos) -> {},
+            new MemoryPlan(16 << 20, 0)::requireRoomFor);
+    try (KvStateMachine source = KvStateMachine.open(dir.resolve("a"), CONFIG);
+        KvStateMachine target =
+            KvStateMachine.on(CONFIG.openStore(dir.resolve("b")), CONFIG, small)) {
+      for (int i = 1; i <= 25; i++) {
+        source.apply(
+            new EntryId(1, i),
+            CommandCodec.encode(AuthCommandBuilders.userAdd("u".repeat(100_000) + i)));
+      }
+
+      assertThatThrownBy(() -> restore(target, source.lastApplied(), capture(source)))
+          .isInstanceOf(InvalidConfigException.class)
+          .hasMessageContaining("BALSA_HEAP=");
+      assertThat(target.auth().users()).isEmpty();
+    }
+  }
+
   /** Otherwise, a backup could be sent to a user whose deletion it contains. */
   @Test
   void backupWaitsUntilItsCommandsArePublished() throws Exception {
@@ -174,7 +201,8 @@ class SnapshotTest {
             () -> ResultMemory.of(1 << 20),
             () -> 0,
             nanos -> written.complete(null),
-            (commands, through, nanos) -> {});
+            (commands, through, nanos) -> {},
+            ApplyHooks.HeapCheck.NONE);
     try (KvStateMachine source =
         KvStateMachine.on(RocksStore.open(dir, CONFIG.storeSettings()), CONFIG, hooks)) {
       FutureTask<Boolean> seesUser =

@@ -16,16 +16,20 @@ import io.balsa.kv.proto.etcd.Lease;
 import io.balsa.kv.state.history.EventFilter;
 import io.balsa.kv.state.mvcc.RevisionEvents;
 import io.balsa.kv.state.rows.LeaseRecord;
+import io.balsa.kv.state.rows.LeaseTable;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.store.HeapStore;
 import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreSnapshot;
 import io.balsa.kv.state.store.StoreWrites;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.EntryId;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -258,6 +262,39 @@ final class StandbyRulesTest {
     try (OrderedStore store = KvFixture.CONFIG.openStore(dir);
         StoreSnapshot rows = store.snapshot()) {
       assertThat(rows.get(Tables.staged(2, 0))).isNull();
+    }
+  }
+
+  @Test
+  void restoreClearsDeadlinesInSteps(@TempDir Path dir) {
+    AtomicInteger steps = new AtomicInteger();
+    HeapStore.Faults counting =
+        new HeapStore.Faults() {
+          @Override
+          public boolean flushesEarly() {
+            steps.incrementAndGet();
+            return false;
+          }
+        };
+    try (OrderedStore store =
+        new HeapStore.Factory(Disk.ofSystemWithoutFlush(), counting)
+            .open(dir, KvFixture.CONFIG.storeSettings())) {
+      StoreWrites writes = new StoreWrites();
+      for (long id = 1; id <= 100; id++) {
+        byte[] prefix = Tables.allLeases().fromKey();
+        byte[] key =
+            ByteBuffer.allocate(prefix.length + Long.BYTES).put(prefix).putLong(id).array();
+        writes.put(key, ByteBuffer.allocate(24).putLong(60).putLong(5000).array());
+      }
+      store.write(writes);
+      try (StoreSnapshot rows = store.snapshot()) {
+        LeaseTable.clearDeadlines(rows, store, 1000);
+      }
+
+      assertThat(steps).hasValueGreaterThan(10);
+      try (StoreSnapshot rows = store.snapshot()) {
+        assertThat(LeaseTable.all(rows)).hasSize(100).noneMatch(LeaseRecord::isCheckpointed);
+      }
     }
   }
 

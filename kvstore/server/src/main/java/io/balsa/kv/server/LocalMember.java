@@ -187,7 +187,8 @@ public final class LocalMember {
                 memory.responses()::spare,
                 runtime::nanoTime,
                 frontend.storeWrites(),
-                frontend.applies()));
+                frontend.applies(),
+                config.memory()::requireRoomFor));
     resources.add("the state", state::close);
     KnownMembers known = directory.knownMembers();
     resources.add("the file of known members", known::close);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.api.KvError;
 import io.balsa.kv.call.TestMember;
 import io.balsa.kv.model.CommandCodec;
 import io.balsa.kv.model.MemberId;
+import io.balsa.kv.model.MemoryPlan;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseGrpc;
@@ -20,8 +22,10 @@ import io.balsa.kv.proto.LeaseTimeToLiveRequest;
 import io.balsa.kv.proto.LeaseTimeToLiveResponse;
 import io.balsa.kv.proto.PutRequest;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.proto.peer.PeerRequest;
 import io.balsa.kv.request.LoopbackNetwork;
 import io.balsa.kv.request.PeerCalls;
+import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
 import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.rpc.Scheduler;
@@ -48,13 +52,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,7 +89,7 @@ class LeaseServiceTest {
   private final Scheduler reads = Scheduler.ofThreads(runtime, "test", 2);
   private final MemoryBudget leaseMemory = new MemoryBudget(1 << 20);
   private final LeaseLimit limit =
-      new LeaseLimit(state.leases(), leaseMemory, () -> Long.MAX_VALUE);
+      new LeaseLimit(state.leases(), leaseMemory, leaseMemory::bytesMax);
   private final Map<NodeId, Function<Bytes, CompletableFuture<Bytes>>> handlers =
       new ConcurrentHashMap<>();
   private final Member leader = new Member("leader", LEADER_ID);
@@ -280,9 +287,9 @@ class LeaseServiceTest {
   @Test
   void grantFailsWhileMemoryForLeasesIsUsedUp() {
     var unused = leader.stub().leaseGrant(grant(1, 60));
-    assertThat(leaseMemory.used()).isEqualTo(LeaseLimit.LEASE_BYTES);
+    assertThat(leaseMemory.used()).isEqualTo(MemoryPlan.LEASE_BYTES);
     try (MemoryBudget.Reservation others = leaseMemory.open()) {
-      others.set(leaseMemory.bytesMax() - LeaseLimit.LEASE_BYTES);
+      others.set(leaseMemory.bytesMax() - MemoryPlan.LEASE_BYTES);
       assertThatThrownBy(() -> leader.stub().leaseGrant(grant(2, 60)))
           .hasMessage("RESOURCE_EXHAUSTED: etcdserver: too many leases");
       var revoked = leader.stub().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build());
@@ -292,13 +299,46 @@ class LeaseServiceTest {
   }
 
   @Test
+  void grantsInFlightAreLimited() {
+    leader.replica.holdProposals(true);
+    List<CompletableFuture<LeaseGrantResponse>> grants =
+        Stream.generate(() -> leader.service.grant(grant(0, 60), KvCommand.getDefaultInstance()))
+            .limit(5000)
+            .toList();
+
+    assertThat(leader.replica.heldProposals()).isBetween(2048, 4096);
+    assertThatThrownBy(grants.get(2048)::join)
+        .hasMessageEndingWith(KvError.TOO_MANY_REQUESTS.text());
+    leader.replica.holdProposals(false);
+    assertThat(leader.stub().leaseGrant(grant(1, 60)).getID()).isEqualTo(1);
+  }
+
+  @Test
+  void forwardedCallsCountUntilTheyAreCancelled() {
+    Bytes request =
+        Bytes.wrap(
+            PeerRequest.newBuilder()
+                .setMethod(PeerMethod.RENEW_LEASE.name())
+                .build()
+                .toByteArray());
+    Supplier<CompletableFuture<Bytes>> forward =
+        () -> Objects.requireNonNull(handlers.get(LEADER_ID)).apply(request);
+    leader.replica.holdBarriers(true);
+    List<CompletableFuture<Bytes>> calls = Stream.generate(forward).limit(2048).toList();
+
+    assertThat(forward.get()).isDone();
+    calls.get(0).cancel(false);
+    assertThat(forward.get()).isNotDone();
+  }
+
+  @Test
   void restoredLeasesAreCounted() {
     var unused = leader.stub().leaseGrant(grant(1, 60));
     MemoryBudget afterRestart = new MemoryBudget(1 << 20);
     LeaseLimit restarted = new LeaseLimit(state.leases(), afterRestart, () -> Long.MAX_VALUE);
-    assertThat(afterRestart.used()).isEqualTo(LeaseLimit.LEASE_BYTES);
+    assertThat(afterRestart.used()).isEqualTo(MemoryPlan.LEASE_BYTES);
     restarted.onRestored();
-    assertThat(afterRestart.used()).isEqualTo(LeaseLimit.LEASE_BYTES);
+    assertThat(afterRestart.used()).isEqualTo(MemoryPlan.LEASE_BYTES);
   }
 
   @Test

@@ -1,12 +1,16 @@
 package io.balsa.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.protobuf.ByteString;
 import io.balsa.kv.api.KeySpan;
 import io.balsa.kv.client.StoreClient;
 import io.balsa.kv.client.WatchQueue;
 import io.balsa.kv.ctl.Ctl;
+import io.balsa.kv.proto.command.FollowedChanges;
+import io.balsa.kv.proto.standby.StandbyGrpc;
 import io.balsa.kv.testkit.cluster.Cluster;
 import java.io.InputStream;
 import java.io.StringWriter;
@@ -20,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A standby cluster follows its source, and is promoted without it. */
 @Timeout(180)
 final class StandbyTest {
+  private static final String SMALLEST = "--balsa-memory=30MiB";
   private static final long BUMP = 1_000_000_000;
   private static final String FAST_LOGIN = "--bcrypt-cost=4";
 
@@ -79,6 +84,57 @@ final class StandbyTest {
       Ctl.expectFailure(
           "from a new snapshot", args(standby, "standby follow " + fromCluster(source)));
     }
+  }
+
+  @Test
+  void refusesLeasesAndUsersBeyondItsHeap() throws Exception {
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        Cluster standby = TestClusters.stopped(dir.resolve("standby"), 1, SMALLEST)) {
+      restore(standby, "snapshot restore " + snapshot(source));
+      FollowedChanges.Builder roles = FollowedChanges.newBuilder();
+      roles.getAuthBuilder().addRolesBuilder().setName(ByteString.copyFrom(new byte[500_000]));
+
+      follow(standby, leases(1, 5000));
+      follow(standby, leases(1, 5000)); // Known leases need no further memory.
+      for (FollowedChanges.Builder more : List.of(leases(5001, 5000), roles)) {
+        assertThatThrownBy(() -> follow(standby, more)).hasMessageContaining("BALSA_HEAP");
+      }
+
+      standby.member(0).stop();
+      standby.startAll(); // The leases exceed the limit for grants.
+      follow(standby, FollowedChanges.newBuilder().setPromoteBump(1));
+      assertThat(ctl(standby, "lease list")).startsWith("found 5000 leases");
+    }
+  }
+
+  @Test
+  void memberThatCannotHoldTheLeasesNamesTheHeapThatItNeeds() throws Exception {
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        Cluster standby =
+            TestClusters.stopped(dir.resolve("standby"), 1, "--balsa-memory=128MiB")) {
+      restore(standby, "snapshot restore " + snapshot(source));
+      for (int first = 1; first < 56_000; first += 8000) {
+        follow(standby, leases(first, 8000));
+      }
+      standby.member(0).stop();
+
+      assertThatThrownBy(() -> standby.member(0).start(SMALLEST))
+          .hasMessageContainingAll("56000 leases", "BALSA_HEAP=");
+      standby.startAll();
+    }
+  }
+
+  private static FollowedChanges.Builder leases(int first, int count) {
+    FollowedChanges.Builder changes = FollowedChanges.newBuilder();
+    for (int id = first; id < first + count; id++) {
+      changes.addGrantedLeasesBuilder().setID(id).setTTL(3600);
+    }
+    return changes;
+  }
+
+  private static void follow(Cluster standby, FollowedChanges.Builder changes) {
+    var unused =
+        StandbyGrpc.newBlockingStub(standby.member(0).client().channel()).follow(changes.build());
   }
 
   private static void failOver(Cluster source, Cluster standby, String from) throws Exception {

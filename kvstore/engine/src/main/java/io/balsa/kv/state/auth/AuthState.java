@@ -135,14 +135,18 @@ public final class AuthState {
   public long heapBytes() {
     if (heapBytes < 0) {
       heapBytes =
-          users.values().stream()
-                  .mapToLong(row -> heapBytes(row, row.getUser().getRolesCount()))
-                  .sum()
-              + roles.values().stream()
-                  .mapToLong(role -> heapBytes(role, role.getKeyPermissionCount()))
-                  .sum();
+          users.values().stream().mapToLong(AuthState::userBytes).sum()
+              + roles.values().stream().mapToLong(AuthState::roleBytes).sum();
     }
     return heapBytes;
+  }
+
+  static long userBytes(UserRow row) {
+    return heapBytes(row, row.getUser().getRolesCount());
+  }
+
+  static long roleBytes(Role role) {
+    return heapBytes(role, role.getKeyPermissionCount());
   }
 
   /** Returns the estimated heap size of one row. Names are in memory as bytes and as text. */

@@ -7,6 +7,7 @@ import io.balsa.kv.proto.Role;
 import io.balsa.kv.proto.command.AuthSettings;
 import io.balsa.kv.proto.command.UserRow;
 import io.balsa.kv.state.rows.BatchOverlay;
+import io.balsa.kv.state.rows.PagedRows;
 import io.balsa.kv.state.rows.Tables;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
@@ -17,6 +18,7 @@ import io.balsa.raft.model.StorageException;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * Reads and writes the rows of users and roles. They are kept in memory as an {@link AuthState}, against which every
@@ -39,6 +41,20 @@ public final class AuthTable {
             UserRow.parser(),
             row -> row.getUser().getName().toStringUtf8()),
         all(rows, Tables.allRoles(), Role.parser(), role -> role.getName().toStringUtf8()));
+  }
+
+  /** Returns the {@linkplain AuthState#heapBytes() heap} that {@link #load} would take. Needs memory for one row. */
+  public static long heapBytes(OrderedReader rows) {
+    return sum(rows, Tables.allUsers(), row -> AuthState.userBytes(parse(UserRow.parser(), row)))
+        + sum(rows, Tables.allRoles(), row -> AuthState.roleBytes(parse(Role.parser(), row)));
+  }
+
+  private static long sum(OrderedReader rows, Span span, ToLongFunction<byte[]> sizeOf) {
+    long bytes = 0;
+    for (long size : PagedRows.of(rows, span, (key, row) -> sizeOf.applyAsLong(row))) {
+      bytes += size;
+    }
+    return bytes;
   }
 
   private static <T extends Message> SortedMap<String, T> all(

@@ -5,6 +5,7 @@ import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.state.rows.Tables.Span;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.OrderedReader.Direction;
+import io.balsa.kv.state.store.OrderedStore;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.kv.state.store.StoreWrites;
 import java.nio.ByteBuffer;
@@ -102,15 +103,21 @@ public final class LeaseTable {
     rows.put(Tables.lease(lease.id()), encode(lease));
   }
 
-  /** Removes all deadlines, so that the next leader gives each lease its full TTL. */
-  public static void clearDeadlines(OrderedReader rows, StoreWrites writes) {
+  /** Removes all deadlines in a store that isn't in use, so that the next leader gives each lease its full TTL. */
+  public static void clearDeadlines(OrderedReader rows, OrderedStore store, long stepBytes) {
+    StoreWrites step = new StoreWrites();
     for (LeaseRecord lease : all(rows)) {
       if (lease.isCheckpointed()) {
-        writes.put(
+        step.put(
             Tables.lease(lease.id()),
             encode(new LeaseRecord(lease.id(), lease.grantedTtlSeconds(), 0, lease.grantIndex())));
       }
+      if (step.bytes() >= stepBytes) {
+        store.write(step);
+        step = new StoreWrites();
+      }
     }
+    store.write(step);
   }
 
   private static byte[] encode(LeaseRecord lease) {
