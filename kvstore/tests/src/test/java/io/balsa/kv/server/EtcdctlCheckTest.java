@@ -55,7 +55,6 @@ final class EtcdctlCheckTest {
     List<String> command =
         List.of("sh", "-c", "exec etcdctl " + endpoint(cluster) + " check " + what);
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("ETCDCTL_API", "3");
     Process process = builder.start();
     try {
       process.getOutputStream().close();

@@ -54,7 +54,7 @@ final class EtcdctlMembersTest {
       awaitHeld(cluster, id);
       assertThat(etcdctl(cluster, 0, "member", "promote", id))
           .containsPattern("Member +" + id + " promoted in cluster");
-      assertThat(etcdctl(cluster, third, "member", "list", "-w", "table"))
+      assertThat(etcdctl(cluster, third, "member", "list", "-w", "table").replace('│', '|'))
           .contains("| started |", " m2 |", cluster.member(third).peerUrl(), "IS LEARNER")
           .doesNotContain("true");
 

@@ -34,7 +34,6 @@ final class EtcdctlProcess implements AutoCloseable {
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
     builder.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
-    builder.environment().put("ETCDCTL_API", "3");
     process = builder.start();
     outRead = inBackground(() -> read(process.getInputStream(), out));
     errRead = inBackground(() -> read(process.getErrorStream(), err));
@@ -88,10 +87,9 @@ final class EtcdctlProcess implements AutoCloseable {
     return out.toString();
   }
 
-  /** Sends SIGINT, like Ctrl-C. */
-  void interrupt() throws IOException, InterruptedException {
-    Process kill = new ProcessBuilder("kill", "-INT", Long.toString(process.pid())).start();
-    kill.waitFor();
+  /** Sends SIGTERM. If the build is a background job of a shell, its processes ignore SIGINT. */
+  void stop() {
+    process.toHandle().destroy(); // Process.destroy would also close the output.
   }
 
   Output awaitEnd() throws Exception {

@@ -147,7 +147,7 @@ final class EtcdctlRunner implements AutoCloseable {
     switch (matcher.group(2)) {
       case "has" -> variables.defineLeases(process.awaitLines(Integer.parseInt(matcher.group(3))));
       case "say" -> process.write(List.of(variables.fill(matcher.group(3))), false);
-      case "stop" -> process.interrupt();
+      case "stop" -> process.stop();
       case "end" -> process.write(List.of(), true);
       default -> throw new IllegalArgumentException(step.command());
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * $ watch --prefix a &amp;w         runs the command in the background under the name w
  * w: has 3                      waits until w has printed three lines
  * w: say watch b                sends a line of input to w
- * w: stop                       interrupts w like Ctrl-C and prints its output
+ * w: stop                       sends SIGTERM to w and prints its output
  * w: end                        waits until w exits and prints its output
  * &gt; --flag=x                    sets a flag of both clusters; &gt;&gt; sets it only for Balsa
  * </pre>

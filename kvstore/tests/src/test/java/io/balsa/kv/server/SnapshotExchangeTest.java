@@ -81,7 +81,7 @@ final class SnapshotExchangeTest {
   void eachStoreContinuesWithEveryRevisionOfTheOther() throws Exception {
     boolean hasUtility = TestClusters.isOnPath("etcdutl"); // Since 3.5
     assumeTrue(TestClusters.isOnPath("etcd"), EtcdctlTest.NO_ETCD);
-    assumeTrue(hasUtility || TestClusters.isOnPath("etcdctl"), EtcdctlTest.NO_ETCDCTL);
+    assumeTrue(hasUtility || canEtcdctlRestore(), "skipped: etcdutl isn't on the PATH");
     try (Cluster etcd = TestClusters.etcd(dir.resolve("etcd"), 1, FLAGS);
         Cluster balsa = TestClusters.start(dir.resolve("balsa"), 1, FLAGS.get(0))) {
       AuthClient inBalsa = connect("127.0.0.1:" + balsa.member(0).clientPort());
@@ -122,6 +122,12 @@ final class SnapshotExchangeTest {
     }
   }
 
+  /** Since 3.6, only etcdutl restores snapshots. */
+  private boolean canEtcdctlRestore() throws Exception {
+    return TestClusters.isOnPath("etcdctl")
+        && EtcdctlProcess.run(dir, "help", "snapshot", "restore").out().contains("--data-dir");
+  }
+
   private Path save(String url, String name) {
     Path file = dir.resolve(name);
     Ctl unused =
@@ -151,7 +157,6 @@ final class SnapshotExchangeTest {
 
   private static void run(String... command) throws Exception {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put("ETCDCTL_API", "3");
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();

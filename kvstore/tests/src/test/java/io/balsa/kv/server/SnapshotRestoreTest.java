@@ -232,7 +232,6 @@ final class SnapshotRestoreTest {
                   "save",
                   file.toString())
               .redirectErrorStream(true);
-      save.environment().put("ETCDCTL_API", "3");
       Process process = save.start();
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
