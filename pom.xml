@@ -80,7 +80,6 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jacoco.version>0.8.14</jacoco.version>
-    <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <shedlock.version>6.10.0</shedlock.version>
@@ -250,11 +249,6 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
       <dependency>
         <groupId>at.favre.lib</groupId>

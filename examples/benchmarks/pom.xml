@@ -11,7 +11,7 @@
 
   <artifactId>examples-benchmarks</artifactId>
   <name>Balsa: examples, benchmarks</name>
-  <description>Measures Balsa and its peers: the only module that needs them, and JMH.</description>
+  <description>Measures Balsa and its peers: the only module that needs them.</description>
 
   <properties>
     <aeron.version>1.49.3</aeron.version>
@@ -81,10 +81,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
     </dependency>
     <!--
       What bench raft measures us against. Compiled against, and never on a class path together with us or with each other: each
@@ -213,20 +209,6 @@
 
   <build>
     <plugins>
-      <!-- For bench micro: JMH makes its harness from annotations. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths combine.children="append">
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -5,8 +5,6 @@ import io.balsa.examples.bench.failover.FailoverCommand;
 import io.balsa.examples.bench.fresh.FreshCommand;
 import io.balsa.examples.bench.kubernetes.KubernetesCommand;
 import io.balsa.examples.bench.kv.KvCommand;
-import io.balsa.examples.bench.log.LogCommand;
-import io.balsa.examples.bench.micro.MicroCommand;
 import io.balsa.examples.bench.publish.PublishCommand;
 import io.balsa.examples.bench.raft.RaftCommand;
 import io.balsa.examples.bench.recovery.RecoveryCommand;
@@ -29,7 +27,6 @@ import picocli.CommandLine.HelpCommand;
     version = "Balsa 0.1.0-SNAPSHOT",
     synopsisSubcommandLabel = "COMMAND",
     subcommands = {
-      LogCommand.class,
       RaftCommand.class,
       KvCommand.class,
       FreshCommand.class,
@@ -38,7 +35,6 @@ import picocli.CommandLine.HelpCommand;
       RecoveryCommand.class,
       RestoreCommand.class,
       BackupCommand.class,
-      MicroCommand.class,
       PublishCommand.class,
       HelpCommand.class
     },

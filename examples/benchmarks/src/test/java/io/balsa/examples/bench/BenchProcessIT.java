@@ -20,18 +20,7 @@ class BenchProcessIT {
   @TempDir Path temporary;
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "log",
-        "raft",
-        "kv",
-        "fresh",
-        "kubernetes",
-        "failover",
-        "recovery",
-        "backup",
-        "micro"
-      })
+  @ValueSource(strings = {"raft", "kv", "fresh", "kubernetes", "failover", "recovery", "backup"})
   void helpExplainsFigures(String command) {
     StringWriter help = new StringWriter();
 
@@ -42,17 +31,6 @@ class BenchProcessIT {
     assertThat(status).isZero();
     assertThat(help.toString()).contains("Figures", "--json", "--quick");
     assertThat(help.toString().lines().filter(line -> line.startsWith("[picocli"))).isEmpty();
-  }
-
-  @Test
-  void logMeasuresStoresAndRawDisk() throws IOException {
-    List<JsonObject> lines =
-        QuickBench.run(temporary, "log", "--bytes=16", "--in-flight=16", "--millis=20");
-
-    assertThat(lines)
-        .extracting(line -> line.get("target").getAsString())
-        .containsExactly("raw growing", "raw allocated", "file log", "rocksdb log");
-    assertThat(lines).allMatch(line -> QuickBench.positive(line, "entriesPerSecond"));
   }
 
   @Test
@@ -104,13 +82,6 @@ class BenchProcessIT {
   }
 
   @Test
-  void microRunsSelectedBenchmark() throws IOException {
-    List<JsonObject> lines = QuickBench.run(temporary, "micro", "CoreStep");
-
-    assertThat(lines).hasSize(1).allMatch(line -> QuickBench.positive(line, "microsPerOperation"));
-  }
-
-  @Test
   void reportsUnknownSystem() {
     StringWriter output = new StringWriter();
 
@@ -135,7 +106,7 @@ class BenchProcessIT {
             new BenchMain(),
             new PrintWriter(output),
             new PrintWriter(output),
-            "log",
+            "raft",
             "--quick",
             "--dir=/dev/null");
 
