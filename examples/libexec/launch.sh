@@ -98,18 +98,14 @@ build() {
     mvn=$(command -v mvn) || die "found neither mvnw nor mvn to build with"
   fi
   printf 'Building Balsa. This is necessary only after a change of the source code.\n' >&2
-  # Maven finds a java on the PATH itself.
-  [ "$java" = "$(command -v java || true)" ] || export JAVA_HOME="$(dirname "$(dirname "$java")")"
   show_progress "$mvn" -B -f "$root/pom.xml" -pl "examples/$module" -am package "$skip_tests" \
     -P '!error-prone' -Dspotless.check.skip=true -Denforcer.skip=true -Dexec.skip="$skip_archive" ||
     die "the build failed"
   touch "$dist/.built"
 }
 
-# launch MAIN-CLASS ARGUMENTS...
-launch() {
-  main=$1
-  shift
+# Finds Java, and builds the module if necessary.
+prepare() {
   dist=$root/examples/$module/target/dist
   sources=src/main
   skip_tests=-Dmaven.test.skip=true
@@ -121,7 +117,20 @@ launch() {
     skip_tests=-DskipTests
   fi
   find_java
+  # Maven and the store's scripts must use the same Java. They find one on the PATH themselves.
+  if [ "$java" != "$(command -v java || true)" ]; then
+    export JAVA_HOME="${java%/bin/java}"
+  elif [ "$java" != "${JAVA_HOME:-}/bin/java" ]; then
+    unset JAVA_HOME
+  fi
   [ "${BALSA_BUILD:-}" = never ] || is_built || build
+}
+
+# launch MAIN-CLASS ARGUMENTS...
+launch() {
+  main=$1
+  shift
+  prepare
   terminal=false
   [ -t 1 ] && [ -z "${NO_COLOR:-}" ] && terminal=true
   # Suppresses warnings of newer JVMs about Netty.

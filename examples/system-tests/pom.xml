@@ -127,7 +127,7 @@
         <configuration>
           <!-- These tests mostly wait for the processes that they start. -->
           <forkCount>3</forkCount>
-          <!-- Starts with the longest one, ChaosProcessIT. -->
+          <!-- Starts with the longest ones, in the packages chaos and cluster, so that none of them runs alone at the end. -->
           <runOrder>alphabetical</runOrder>
         </configuration>
       </plugin>

@@ -1,4 +1,4 @@
-package io.balsa.examples.readme;
+package io.balsa.examples.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -122,7 +122,7 @@ class BackupReadmeProcessIT {
         Finished.run(
             List.of("sh", "-e", "-c", "cd " + dir + "\n" + commands),
             "",
-            Map.of("BALSA_BUILD", "never"),
+            Map.of("BALSA_BUILD", "never", "JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1"),
             Duration.ofMinutes(2));
     assertThat(finished.exitCode()).as("%s%n%s", commands, finished).isZero();
     return finished.out();
