@@ -118,7 +118,8 @@ public final class DiskMonitor {
         + SpaceCost.ofPuts(command, StateSpace::deletionBytesOf);
   }
 
-  /** * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
+  /**
+   * Measures the volumes, and reacts. May block. Called periodically, by one thread at a time, after the node has started.
    *
    * @param deletionBytes the space that deleting all keys needs. It counts as used, because a committed deletion that doesn't fit would
    *     stop all members, and the compaction that frees space could never follow

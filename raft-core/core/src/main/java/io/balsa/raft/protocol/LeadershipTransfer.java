@@ -90,7 +90,8 @@ final class LeadershipTransfer {
                         >= state.config.electionTimeoutNanos());
   }
 
-  /** * Steps down in favour of another voter if this leader's disk is stalled (trap L16). The other voters can still
+  /**
+   * Steps down in favour of another voter if this leader's disk is stalled (trap L16). The other voters can still
    * commit entries, but once the leader's pending writes reach {@code uncommittedBytesMax}, the leader rejects all
    * proposals. The {@code TimeoutNow} message is sent immediately, because it doesn't depend on a disk write. A leader
    * that can't read its log also steps down, because it can't bring the target of a transfer up to date.
