@@ -171,6 +171,9 @@ public final class Application {
   private void settle() {
     long deadline = stage.world.now() + SETTLE_NANOS;
     for (Optional<String> missing = unsettled(); missing.isPresent(); missing = unsettled()) {
+      if (stage.world.now() > deadline - SETTLE_NANOS / 2) {
+        raiseLogLimits();
+      }
       if (stage.world.now() > deadline) {
         groups.forEach(group -> stage.world.trace().note("*", group.toString()));
         throw new PropertyViolation(
@@ -179,6 +182,20 @@ public final class Application {
       stage.world.sleep(stage.random.nextLong(stage.elections(2)));
     }
     hosts.values().forEach(HostApplication::checkMemory);
+  }
+
+  /**
+   * Acts as the operator of leaders whose snapshots repeat. Sessions keep writing, and in some runs faster than tiny chunks can
+   * be transferred. No follower then catches up with a tiny log (decision 71).
+   */
+  private void raiseLogLimits() {
+    replicas()
+        .forEach(
+            replica -> {
+              if (replica.isOpen() && !replica.node().status().snapshotTransfers().isEmpty()) {
+                replica.node().limitLog(1 << 30);
+              }
+            });
   }
 
   private Optional<String> unsettled() {

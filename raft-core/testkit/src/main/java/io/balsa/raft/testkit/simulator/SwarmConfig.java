@@ -181,8 +181,7 @@ final class SwarmConfig {
         .quiesceAfter(Duration.ofNanos(quiesceAfterNanos))
         .bootstrapQuorum(
             majorityStarts ? RaftConfig.BootstrapQuorum.MAJORITY : RaftConfig.BootstrapQuorum.ALL)
-        // The log must outlast the transfer of a snapshot (decision 71).
-        .logBytesMax(pick(random, 1 << 30, 1 << 30, 20_000, chunkBytes < 10 ? 20_000 : 4_000))
+        .logBytesMax(pick(random, 1 << 30, 1 << 30, 20_000, 4_000))
         .buildUnchecked();
   }
 
