@@ -34,7 +34,7 @@ public final class AuthFeature implements Feature {
             state,
             tokens,
             passwords,
-            new UserLimit(state::auth, smallest::userBytesMax));
+            new UserLimit(state::auth, smallest::userBytesMax, context.router()::readBarrier));
     state.addListener(
         new ApplyListener() {
           @Override

@@ -2,9 +2,9 @@ package io.balsa.kv.auth;
 
 import io.balsa.kv.api.KvError;
 import io.balsa.kv.proto.command.KvCommand;
+import io.balsa.kv.request.UnappliedCommands;
 import io.balsa.kv.state.auth.AuthState;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -14,9 +14,13 @@ final class UserLimit {
 
   private final Supplier<AuthState> state;
   private final LongSupplier bytesMax;
-  private final AtomicLong proposedBytes = new AtomicLong();
+  private final UnappliedCommands unapplied;
 
-  UserLimit(Supplier<AuthState> state, LongSupplier bytesMax) {
+  UserLimit(
+      Supplier<AuthState> state,
+      LongSupplier bytesMax,
+      Supplier<CompletableFuture<Void>> readBarrier) {
+    this.unapplied = new UnappliedCommands(readBarrier, KvError.TOO_MANY_USERS::exception);
     this.state = state;
     this.bytesMax = bytesMax;
   }
@@ -27,11 +31,8 @@ final class UserLimit {
       return proposal.get();
     }
     long bytes = AuthState.heapBytes(command, 0);
-    CompletableFuture<T> result =
-        proposedBytes.addAndGet(bytes) + state.get().heapBytes() > bytesMax.getAsLong()
-            ? CompletableFuture.failedFuture(KvError.TOO_MANY_USERS.exception())
-            : proposal.get();
-    return result.whenComplete((done, failure) -> proposedBytes.addAndGet(-bytes));
+    return unapplied.tryPropose(
+        bytes, bytesMax.getAsLong() - state.get().heapBytes() - bytes, proposal);
   }
 
   /** At the limit, an operator can still remove things, change passwords, and enable authentication. */

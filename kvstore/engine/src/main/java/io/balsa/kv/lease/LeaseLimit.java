@@ -70,7 +70,7 @@ final class LeaseLimit implements ApplyListener {
     return count;
   }
 
-  /** The grants that this member may have in flight. Its limit for calls could exceed all leases of a smaller member. */
+  /** The grants that this member may have proposed, but not applied. Its limit for calls could exceed all leases of a smaller member. */
   long grantsMax() {
     return clusterBytesMax.getAsLong() / LEASE_BYTES / 2;
   }

@@ -26,6 +26,7 @@ import io.balsa.kv.proto.command.KvCommand;
 import io.balsa.kv.request.PeerCalls;
 import io.balsa.kv.request.PeerMethod;
 import io.balsa.kv.request.RequestRouter;
+import io.balsa.kv.request.UnappliedCommands;
 import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.rpc.Scheduler;
 import io.balsa.kv.state.KvResult;
@@ -60,7 +61,7 @@ public final class LeaseService {
   private final Scheduler reads;
   private final Function<Runnable, CompletableFuture<Void>> checks;
   private final LeaseLimit limit;
-  private final ConcurrencyLimit grants;
+  private final UnappliedCommands grants;
   private final Supplier<AuthState> auth;
   private final LeaderForwarder forwarder;
   private final RandomGenerator random;
@@ -90,7 +91,7 @@ public final class LeaseService {
     this.limit = parts.limit();
     this.auth = parts.auth();
     this.forwarder = new LeaderForwarder(parts.peers(), router, limit::forwardedCallsMax);
-    this.grants = new ConcurrencyLimit(limit::grantsMax, KvError.TOO_MANY_REQUESTS::exception);
+    this.grants = new UnappliedCommands(router::readBarrier, KvError.TOO_MANY_REQUESTS::exception);
     this.random = parts.random();
   }
 
@@ -132,7 +133,10 @@ public final class LeaseService {
       grant.setID(random.nextLong(1, Long.MAX_VALUE));
     }
     return grants
-        .admit(() -> router.propose(origin.toBuilder().setLeaseGrant(grant), this::granted))
+        .tryPropose(
+            1,
+            limit.grantsMax(),
+            () -> router.propose(origin.toBuilder().setLeaseGrant(grant), this::granted))
         .exceptionallyCompose(
             failure ->
                 isIdGenerated && isLeaseExists(failure)

@@ -38,7 +38,10 @@ public final class RequestRouter implements AutoCloseable {
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(5);
   private static final Duration MAX_BACKOFF = Duration.ofMillis(100);
 
-  /** The pause of a command that waits for the {@link ValueCopyLimit}. */
+  /** The limit for unapplied puts with {@code ignore_value}, whose size the quota doesn't see. The last command may exceed it. */
+  static final int COPIES_MAX = 16;
+
+  /** The pause of a command that waits because of {@link #COPIES_MAX}. */
   private static final Duration COPY_PAUSE = Duration.ofMillis(20);
 
   /** The maximum difference in size between a client's transaction and its events, which a standby cluster receives. */
@@ -56,7 +59,7 @@ public final class RequestRouter implements AutoCloseable {
   private final LongAdder pending;
   private final LongAdder failed;
   private final AdmissionControl admission;
-  private final ValueCopyLimit valueCopies;
+  private final UnappliedCommands valueCopies;
 
   /**
    * @param requestBytesMax the maximum size of an encoded command
@@ -83,7 +86,9 @@ public final class RequestRouter implements AutoCloseable {
     this.pending = new LongAdder();
     this.failed = new LongAdder();
     this.admission = command -> AdmissionControl.admitted();
-    this.valueCopies = new ValueCopyLimit(this::readBarrier);
+    this.valueCopies =
+        new UnappliedCommands(
+            this::readBarrier, () -> new TryAgainException(KvError.TOO_MANY_REQUESTS));
   }
 
   private RequestRouter(RequestRouter other, AdmissionControl admission) {
@@ -138,7 +143,8 @@ public final class RequestRouter implements AutoCloseable {
             COPY_PAUSE,
             () -> {
               CompletableFuture<T> attempt =
-                  valueCopies.tryPropose(copies, () -> admit(command, encoded, response));
+                  valueCopies.tryPropose(
+                      copies, COPIES_MAX, () -> admit(command, encoded, response));
               latest.set(attempt);
               return attempt;
             });

@@ -103,7 +103,7 @@ final class RequestRouterTest {
     KvCommand.Builder copy = putOf(0);
     copy.getPutBuilder().setIgnoreValue(true);
     CompletableFuture<Outcome<KvResult>> backlog = new CompletableFuture<>();
-    for (int i = 0; i < ValueCopyLimit.COPIES_MAX; i++) {
+    for (int i = 0; i < RequestRouter.COPIES_MAX; i++) {
       replica.answers.add(backlog);
       assertThat(router.propose(copy)).isNotDone();
     }
@@ -116,7 +116,7 @@ final class RequestRouterTest {
     CompletableFuture<KvResult> beforeTimeout = router.propose(copy);
     backlog.complete(new Outcome.Unknown<>());
     CompletableFuture<KvResult> afterTimeout = router.propose(copy);
-    assertThat(replica.proposals).hasValue(ValueCopyLimit.COPIES_MAX);
+    assertThat(replica.proposals).hasValue(RequestRouter.COPIES_MAX);
     assertThat(propose()).as("an ordinary put").isCompletedWithValue(DONE);
 
     applied.complete(7L);
