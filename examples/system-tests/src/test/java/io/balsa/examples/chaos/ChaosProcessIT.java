@@ -61,7 +61,7 @@ final class ChaosProcessIT {
   void detectsReplyBeforeFsync() {
     StringWriter out = new StringWriter();
     int code = 0;
-    for (int i = 1; code == 0 && i <= RUNS_MAX; i++) {
+    for (int i = 1; !out.toString().contains("VIOLATED") && i <= RUNS_MAX; i++) {
       code =
           run(
               out,
