@@ -32,7 +32,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <forkCount>4</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <plugin>
