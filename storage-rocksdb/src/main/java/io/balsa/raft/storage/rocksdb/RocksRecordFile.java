@@ -3,6 +3,7 @@ package io.balsa.raft.storage.rocksdb;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.StorageException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -10,8 +11,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
-/** A record file of RocksDB: a write-ahead log or a MANIFEST. The whole file is read into memory. Not thread-safe. */
-final class RocksRecordFile {
+/** A record file of RocksDB: a write-ahead log or a MANIFEST. Only one block is in memory, because long keys
+ * make a MANIFEST of any size. Not thread-safe. */
+final class RocksRecordFile implements AutoCloseable {
   /*
    * A file consists of blocks of 32 KiB. A record lies within one block. A write that doesn't fit into one block
    * consists of several records.
@@ -31,70 +33,88 @@ final class RocksRecordFile {
   private static final int TYPE_MAX = 4;
 
   private final Path file;
-  private final ByteBuffer bytes;
+  private final RandomAccessFile content;
+  private final long size;
+  private final ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+  private long blockAt = -1;
 
   RocksRecordFile(Path file) throws IOException {
     this.file = file;
-    this.bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
+    this.size = Files.size(file);
+    this.content = new RandomAccessFile(file.toFile(), "r");
   }
 
   String name() {
     return file.getFileName().toString();
   }
 
-  int size() {
-    return bytes.limit();
+  long size() {
+    return size;
   }
 
   /** Returns the offset of the first broken record; empty if all records are intact. */
-  Optional<Integer> firstBroken() {
-    int at = 0;
-    while (at < bytes.limit()) {
-      int left = Math.min(bytes.limit(), blockEnd(at)) - at;
-      if (left < HEADER_BYTES && at + left == blockEnd(at)) {
-        at += left; // The padding at the end of a block.
-      } else if (isWhole(at)) {
-        at += HEADER_BYTES + payloadBytes(at);
+  Optional<Long> firstBroken() throws IOException {
+    long offset = 0;
+    while (offset < size) {
+      int at = load(offset);
+      if (at + HEADER_BYTES > BLOCK_BYTES && block.limit() == BLOCK_BYTES) {
+        offset += BLOCK_BYTES - at; // The padding at the end of a block.
+      } else if (isWhole(offset)) {
+        offset += HEADER_BYTES + payloadBytes(at);
       } else {
-        return Optional.of(at);
+        return Optional.of(offset);
       }
     }
     return Optional.empty();
   }
 
-  boolean isWhole(int at) {
-    int end = Math.min(bytes.limit(), blockEnd(at));
-    if (at + HEADER_BYTES > end || at + HEADER_BYTES + payloadBytes(at) > end) {
+  boolean isWhole(long offset) throws IOException {
+    int at = load(offset);
+    if (at + HEADER_BYTES > block.limit() || at + HEADER_BYTES + payloadBytes(at) > block.limit()) {
       return false;
     }
-    int type = bytes.get(at + TYPE_AT);
+    int type = block.get(at + TYPE_AT);
     if (type < 1 || type > TYPE_MAX) {
       return false;
     }
     CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), at + TYPE_AT, 1 + payloadBytes(at));
+    crc.update(block.array(), at + TYPE_AT, 1 + payloadBytes(at));
     int value = (int) crc.getValue();
-    return bytes.getInt(at) == ((value >>> 15) | (value << 17)) + CRC_MASK_DELTA;
+    return block.getInt(at) == ((value >>> 15) | (value << 17)) + CRC_MASK_DELTA;
   }
 
   /** Returns whether a broken record may be a torn write. The header of a torn write is incomplete, blank or valid. */
-  boolean mayBeTorn(int at) {
-    if (at + HEADER_BYTES > bytes.limit()) {
+  boolean mayBeTorn(long offset) throws IOException {
+    int at = load(offset);
+    if (at + HEADER_BYTES > block.limit()) {
       return true;
     }
-    int type = bytes.get(at + TYPE_AT);
-    return type >= 0 && type <= TYPE_MAX && at + HEADER_BYTES + payloadBytes(at) <= blockEnd(at);
+    int type = block.get(at + TYPE_AT);
+    return type >= 0 && type <= TYPE_MAX && at + HEADER_BYTES + payloadBytes(at) <= BLOCK_BYTES;
   }
 
   private int payloadBytes(int at) {
-    return Short.toUnsignedInt(bytes.getShort(at + 4));
+    return Short.toUnsignedInt(block.getShort(at + 4));
   }
 
-  private static int blockEnd(int at) {
-    return (at / BLOCK_BYTES + 1) * BLOCK_BYTES;
+  /** Reads the block that contains an offset, and returns the offset's position in it. */
+  private int load(long offset) throws IOException {
+    int at = (int) (offset % BLOCK_BYTES);
+    if (blockAt != offset - at) {
+      blockAt = offset - at;
+      block.limit((int) Math.min(BLOCK_BYTES, size - blockAt));
+      content.seek(blockAt);
+      content.readFully(block.array(), 0, block.limit());
+    }
+    return at;
   }
 
-  StorageException damaged(int broken, String why) {
+  @Override
+  public void close() throws IOException {
+    content.close();
+  }
+
+  StorageException damaged(long broken, String why) {
     return new DataCorruptionException(
         file + " is damaged: the record at offset " + broken + " is broken, " + why);
   }

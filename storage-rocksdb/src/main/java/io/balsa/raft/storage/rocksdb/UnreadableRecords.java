@@ -27,10 +27,11 @@ public final class UnreadableRecords {
       List<Path> files = new ArrayList<>(WalTail.walFiles(directory));
       manifest(directory).ifPresent(files::add);
       for (Path path : files) {
-        RocksRecordFile file = new RocksRecordFile(path);
-        Optional<Integer> broken = file.firstBroken();
-        if (broken.isPresent() && !file.mayBeTorn(broken.get())) {
-          throw file.damaged(broken.get(), "and its header is invalid");
+        try (RocksRecordFile file = new RocksRecordFile(path)) {
+          Optional<Long> broken = file.firstBroken();
+          if (broken.isPresent() && !file.mayBeTorn(broken.get())) {
+            throw file.damaged(broken.get(), "and its header is invalid");
+          }
         }
       }
     } catch (IOException e) {

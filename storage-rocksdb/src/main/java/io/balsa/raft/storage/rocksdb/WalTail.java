@@ -29,11 +29,12 @@ final class WalTail {
       List<Path> files = walFiles(directory);
       String cut = "nothing";
       for (int i = 0; i < files.size(); i++) {
-        RocksRecordFile wal = new RocksRecordFile(files.get(i));
-        Optional<Integer> torn = wal.firstBroken();
-        if (torn.isPresent()) {
-          requireTorn(wal, torn.get(), i == files.size() - 1);
-          cut = (wal.size() - torn.get()) + " bytes of " + wal.name();
+        try (RocksRecordFile wal = new RocksRecordFile(files.get(i))) {
+          Optional<Long> torn = wal.firstBroken();
+          if (torn.isPresent()) {
+            requireTorn(wal, torn.get(), i == files.size() - 1);
+            cut = (wal.size() - torn.get()) + " bytes of " + wal.name();
+          }
         }
       }
       return cut;
@@ -51,11 +52,12 @@ final class WalTail {
     return files;
   }
 
-  private static void requireTorn(RocksRecordFile wal, int broken, boolean newestFile) {
+  private static void requireTorn(RocksRecordFile wal, long broken, boolean newestFile)
+      throws IOException {
     if (!newestFile) {
       throw wal.damaged(broken, "and a newer file follows");
     }
-    for (int at = broken + 1; at < wal.size(); at++) {
+    for (long at = broken + 1; at < wal.size(); at++) {
       if (wal.isWhole(at)) {
         throw wal.damaged(broken, "and an intact record follows at offset " + at);
       }

@@ -34,6 +34,9 @@ final class RocksGarbage {
   private static final long TOMBSTONES_MIN = 20_000;
   private static final long FILE_BYTES_MIN = 16 << 20;
 
+  /** The precision with which the ranges of slow scans are kept. */
+  private static final int KEY_BYTES_MAX = 256;
+
   private final RocksDB db;
   private final ColumnFamilies columns;
   private final Map<ColumnFamilyHandle, FileTotals> totals = new ConcurrentHashMap<>();
@@ -61,7 +64,9 @@ final class RocksGarbage {
     if (tombstones >= Math.max(SKIPS_PER_SCAN_MIN, rows)
         && range.column() == columns.general()
         && range.fromKey().length > 0) {
-      Skips scan = new Skips(new RowRange(range.fromKey(), range.toKey()), tombstones);
+      Skips scan =
+          new Skips(
+              new RowRange(range.fromKey(), range.toKey()).widened(KEY_BYTES_MAX), tombstones);
       skips.merge(range.fromKey()[0], scan, Skips::plus);
     }
   }

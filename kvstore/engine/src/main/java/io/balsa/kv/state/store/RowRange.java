@@ -7,6 +7,21 @@ public record RowRange(byte[] fromKey, byte[] toKey) {
   /** The rows of all tables. */
   public static final RowRange ALL = new RowRange(new byte[] {0}, new byte[] {-1});
 
+  /** Returns a range that contains this one, and whose keys have at most this length. */
+  RowRange widened(int keyBytesMax) {
+    byte[] from = Arrays.copyOf(fromKey, Math.min(fromKey.length, keyBytesMax));
+    if (toKey.length <= keyBytesMax) {
+      return new RowRange(from, toKey);
+    }
+    int last = keyBytesMax - 1;
+    while (toKey[last] == -1) { // No table has this byte.
+      last--;
+    }
+    byte[] to = Arrays.copyOf(toKey, last + 1);
+    to[last]++;
+    return new RowRange(from, to);
+  }
+
   /** Returns the smallest range that contains both ranges. */
   RowRange span(RowRange other) {
     return new RowRange(

@@ -119,7 +119,7 @@ final class SegmentScan {
     ensure(at, RecordFrame.HEADER_BYTES);
     int bodyBytes = RecordFrame.bodyBytes(window, (int) (at - windowAt));
     boolean possible = bodyBytes > 0 && RecordFrame.sizeOf(bodyBytes) <= sizeBytes - at;
-    if (!possible) {
+    if (!possible || !RecordFrame.isTagged(window, (int) (at - windowAt), segment.positionOf(at))) {
       return false; // before a buffer of an invalid size is allocated (trap Z6)
     }
     ensure(at, (int) RecordFrame.sizeOf(bodyBytes));

@@ -3,6 +3,7 @@ package io.balsa.raft.file.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
@@ -16,6 +17,7 @@ import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.testkit.contract.LogStoreContract;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -51,6 +53,23 @@ class FileLogStoreTest extends LogStoreContract {
   }
 
   // ---- Crashes
+
+  /** Row B: the remains of a recycled segment can begin with any number. */
+  @Test
+  void remainsAfterTheLogAreNotTakenForTheSizeOfAFrame() throws Exception {
+    Path log = root.resolve("recycled");
+    try (FileLogStore store = FileLogStore.at(log, 16 << 20)) {
+      assertThat(store.open(GROUP).lastIndex()).isZero();
+      appendOne(store, 1);
+    }
+    overwrite(lastSegment(log), tailOffset(log), ByteBuffer.allocate(4).putInt(15 << 20).array());
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    scanned(log, lastSegment(log), new ArrayList<>());
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4 << 20);
+  }
 
   /** Rows A, B and C: acknowledged entries survive whatever part of the next write reached the disk. */
   @Test

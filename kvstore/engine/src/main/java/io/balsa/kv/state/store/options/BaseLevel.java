@@ -1,7 +1,7 @@
 package io.balsa.kv.state.store.options;
 
+import java.util.Map;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.LevelMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -27,28 +27,37 @@ public final class BaseLevel {
 
   /** Resizes the level if its size is off by a factor of more than two. Called after a flush. */
   public synchronized void adjust(RocksDB db, ColumnFamilyHandle column) {
-    LevelMetaData flushed = db.getColumnFamilyMetaData(column).levels().get(0);
-    if (flushed.files().size() < ColumnOptions.FLUSHED_FILES_MAX / 2) {
-      return; // Too few files for an estimate.
-    }
-    long level0Bytes = flushed.size() / flushed.files().size() * ColumnOptions.FLUSHED_FILES_MAX;
-    long wanted = Math.max(BYTES_MIN, Math.min(BYTES_MAX, RATIO_TO_LEVEL_0 * level0Bytes));
-    if (wanted < bytes / 2 || wanted > bytes * 2) {
-      resize(db, column, wanted);
+    try {
+      // Unlike the column family's metadata, its statistics contain no keys, which can be long.
+      Map<String, String> stats = db.getMapProperty(column, "rocksdb.cfstats");
+      long files = number(stats, "compaction.L0.NumFiles");
+      if (files >= ColumnOptions.FLUSHED_FILES_MAX / 2) { // Fewer are no basis for an estimate.
+        resize(
+            db,
+            column,
+            number(stats, "compaction.L0.SizeBytes") / files * ColumnOptions.FLUSHED_FILES_MAX);
+      }
+    } catch (RocksDBException e) {
+      LOG.debug("can't resize the base level; retrying after the next flush", e);
     }
   }
 
-  private void resize(RocksDB db, ColumnFamilyHandle column, long newBytes) {
-    try {
+  /** A level that has never had files has no statistics. The decimal separator is that of the process's locale. */
+  private static long number(Map<String, String> stats, String name) {
+    return (long) Double.parseDouble(stats.getOrDefault(name, "0").replace(',', '.'));
+  }
+
+  private void resize(RocksDB db, ColumnFamilyHandle column, long level0Bytes)
+      throws RocksDBException {
+    long wanted = Math.max(BYTES_MIN, Math.min(BYTES_MAX, RATIO_TO_LEVEL_0 * level0Bytes));
+    if (wanted < bytes / 2 || wanted > bytes * 2) {
       db.setOptions(
           column,
           MutableColumnFamilyOptions.builder()
-              .setMaxBytesForLevelBase(newBytes)
-              .setTargetFileSizeBase(newBytes / RATIO_TO_LEVEL_0)
+              .setMaxBytesForLevelBase(wanted)
+              .setTargetFileSizeBase(wanted / RATIO_TO_LEVEL_0)
               .build());
-      bytes = newBytes;
-    } catch (RocksDBException e) {
-      LOG.debug("can't resize the base level; retrying after the next flush", e);
+      bytes = wanted;
     }
   }
 }
