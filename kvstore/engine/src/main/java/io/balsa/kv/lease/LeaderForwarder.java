@@ -37,17 +37,15 @@ final class LeaderForwarder {
   private final PeerCalls peers;
   private final Replica replica;
   private final RequestRouter router;
-  private final ConcurrencyLimit served;
+  private final LongSupplier servedMax;
 
   /** The forwarded calls in flight, with the members that they were sent to. */
   private final Map<CompletableFuture<?>, NodeId> inFlight =
       Collections.synchronizedMap(new LinkedHashMap<>());
 
-  /** @param servedMax the number of forwarded calls in progress, beyond which the other members must retry */
+  /** @param servedMax the number of forwarded calls of each method in progress, beyond which the other members must retry */
   LeaderForwarder(PeerCalls peers, RequestRouter router, LongSupplier servedMax) {
-    this.served =
-        new ConcurrencyLimit(
-            servedMax, () -> new CallException(Code.UNAVAILABLE, "too many forwarded calls"));
+    this.servedMax = servedMax;
     this.peers = peers;
     this.replica = router.replica();
     this.router = router;
@@ -55,7 +53,14 @@ final class LeaderForwarder {
 
   /** Answers forwarded calls. They aren't forwarded again, because members may disagree about the leader. */
   <Q extends Message, R extends Message> void serve(
-      PeerMethod<Q, R> method, PeerCalls.Handler<Q, R> local) {
+      PeerMethod<Q, R> method, PeerCalls.Handler<Q, R> local, Runnable onRefusal) {
+    ConcurrencyLimit served =
+        new ConcurrencyLimit(
+            servedMax,
+            () -> {
+              onRefusal.run();
+              return new CallException(Code.UNAVAILABLE, "too many forwarded calls");
+            });
     peers.serve(
         method,
         (request, caller) ->

@@ -105,8 +105,8 @@ public final class LeaseService {
 
   /** Answers the calls that other members forward to this one. The node must be open. */
   void servePeers() {
-    forwarder.serve(PeerMethod.RENEW_LEASE, this::renewLocally);
-    forwarder.serve(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally);
+    forwarder.serve(PeerMethod.RENEW_LEASE, this::renewLocally, lessor::onRenewalRefused);
+    forwarder.serve(PeerMethod.TIME_TO_LIVE, this::timeToLiveLocally, () -> {});
   }
 
   /** Must be called after each leader change. */

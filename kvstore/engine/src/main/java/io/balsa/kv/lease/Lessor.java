@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,7 @@ public final class Lessor implements ApplyListener {
   private final Executor background;
   private final LeadershipConfirmation leadership;
   private final WaitingRenewals waiting;
+  private final AtomicBoolean hasRefusedRenewal = new AtomicBoolean();
   private final Object lock = new Object();
 
   /** The renewals of expired leases, which outlive their calls while revocations are blocked. Further callers retry. */
@@ -244,6 +246,11 @@ public final class Lessor implements ApplyListener {
                 : CompletableFuture.completedFuture(0L));
   }
 
+  /** Reports a renewal that this member was too busy to accept. While that continues, no lease expires. */
+  void onRenewalRefused() {
+    hasRefusedRenewal.set(true);
+  }
+
   private final class BacklogListener implements WaitingRenewals.Listener {
     @Override
     public void beforeRenewal(long term, LeaseRecord lease, boolean mayGetDeadline) {
@@ -361,7 +368,8 @@ public final class Lessor implements ApplyListener {
       isPromoted = queue != null && queue.isPromoted();
       awaitsCheckpoint = queue != null && queue.checkpoints.renewed().findAny().isPresent();
     }
-    if (waiting.tick(awaitsCheckpoint)) {
+    boolean hasRefused = hasRefusedRenewal.getAndSet(false);
+    if (waiting.tick(awaitsCheckpoint) && !hasRefused) {
       clock.keepRunning();
     }
     if (queue == null) {

@@ -1,9 +1,11 @@
 package io.balsa.kv.lease;
 
 import io.balsa.kv.api.KvException;
-import java.util.Queue;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -18,7 +20,10 @@ final class PermissionChecks {
 
   private final Executor readThreads;
   private final Function<Runnable, CompletableFuture<?>> applyThread;
-  private final Queue<Check> recent = new ConcurrentLinkedQueue<>();
+
+  /** The unfinished checks that aren't overdue yet, oldest first. */
+  private final Set<Check> recent = Collections.synchronizedSet(new LinkedHashSet<>());
+
   private final AtomicLong ticks = new AtomicLong();
 
   private record Check(Runnable body, CompletableFuture<Void> result, long dueTick)
@@ -48,6 +53,7 @@ final class PermissionChecks {
     try {
       readThreads.execute(check);
       recent.add(check);
+      var unused = check.result().whenComplete((done, failure) -> recent.remove(check));
     } catch (KvException refused) {
       var unused =
           applyThread
@@ -60,9 +66,8 @@ final class PermissionChecks {
   /** Must be called on one thread, every {@link LeaseConfig#tick}. */
   void tick() {
     long now = ticks.incrementAndGet();
-    while (!recent.isEmpty() && recent.element().dueTick() <= now) {
-      Check check = recent.remove();
-      if (!check.result().isDone()) {
+    for (Check check : List.copyOf(recent)) {
+      if (check.dueTick() <= now && recent.remove(check)) {
         var unused = applyThread.apply(check);
       }
     }

@@ -116,6 +116,20 @@ class LessorTest {
     assertThat(lessor.size()).isZero();
   }
 
+  @Test
+  void noLeaseExpiresWhileRenewalsAreRefused() {
+    lead();
+    grant(7, 10);
+    for (int tick = 0; tick < 100; tick++) {
+      lessor.onRenewalRefused();
+      advance(CONFIG.tick().toMillis());
+    }
+    assertThat(exists(7)).isTrue();
+
+    advance(11_000);
+    assertThat(exists(7)).isFalse();
+  }
+
   /** The renewals of its clients may be waiting in the socket. */
   @Test
   void leaseSurvivesSuspensionOfTheProcess() {
