@@ -106,7 +106,7 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return (int) Math.min(16 * MIB, heapBytes / 48);
   }
 
-  /** The log that stays on disk, so that a new leader can continue the archive. Each entry takes 8 bytes of heap. */
+  /** The log that stays on disk, so that a new leader can continue the archive.  */
   public long archiveLogBytes() {
     return hasArchive ? 8L * archiveBufferBytes() : 0;
   }
@@ -150,6 +150,16 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
         ("a heap of %s can't hold %s leases and %s of users and roles. The data is intact: start this member"
                 + " with BALSA_HEAP=%sm, and raise --balsa-memory if it is set")
             .formatted(mib(heapBytes), leases, mib(userBytes), jvmBytes / MIB));
+  }
+
+  /** The entries that the log keeps for a recovering follower. Their index takes at most a sixteenth of the heap. */
+  public long logEntriesMax() {
+    return heapBytes / 512;
+  }
+
+  /** The size of the longest key. Each command and each cursor holds up to ten copies of a key, which no part counts. */
+  public long keyBytesMax() {
+    return heapBytes / 256;
   }
 
   /** The heap for the chunks of the snapshots that are being sent or received. */

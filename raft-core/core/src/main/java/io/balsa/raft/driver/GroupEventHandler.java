@@ -179,7 +179,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       proposeUrgent(command, listener, now);
       return;
     }
-    if (core.commitIndex() - applier.appliedIndex() > context.host().config().unappliedEntriesMax()
+    if (unappliedEntries() > context.host().config().unappliedEntriesMax()
         || (refusesProposals() && core.role() != Role.LEADER)) {
       listener.onRejected(RejectReason.OVERLOADED, core.leader());
       return;
@@ -279,12 +279,18 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   /** Ordinary proposals get half of the backlog, so that all nodes still have room for urgent ones. */
   private boolean refusesProposals() {
     return context.host().memory().isLogBacklogFull()
-        || core.unappliedBytes() > applier.compaction().bytesMax() / 2;
+        || core.unappliedBytes() > applier.compaction().bytesMax() / 2
+        || unappliedEntries() > context.host().config().logEntriesMax() / 2;
   }
 
   private boolean isLogBacklogFull() {
     return context.host().memory().isLogBacklogFull()
-        || core.unappliedBytes() > applier.compaction().bytesMax();
+        || core.unappliedBytes() > applier.compaction().bytesMax()
+        || unappliedEntries() > context.host().config().logEntriesMax();
+  }
+
+  private long unappliedEntries() {
+    return core.commitIndex() - applier.appliedIndex();
   }
 
   void receive(NodeId from, Message message, long now) {

@@ -106,6 +106,7 @@ final class LogCompaction {
 
   boolean isDue(long appliedIndex) {
     return appliedIndex - lastSnapshotIndex >= host.config().snapshotEveryEntries()
+        || appliedIndex - lastSnapshotIndex >= host.config().logEntriesMax()
         || recentBytes > bytesMax / 4
         || applied.bytes() > bytesMax;
   }
@@ -146,8 +147,9 @@ final class LogCompaction {
     lastSnapshotIndex = meta.index();
     requests.onStarted();
     long quarter = bytesMax / 4;
-    requiredThrough = applied.trimTo(3 * quarter);
-    excessThrough = applied.indexKeeping(2 * quarter);
+    long tooManyThrough = meta.index() - host.config().logEntriesMax();
+    requiredThrough = Math.max(tooManyThrough, applied.trimTo(3 * quarter));
+    excessThrough = Math.max(tooManyThrough, applied.indexKeeping(2 * quarter));
     if (recentEntries > 0) {
       entriesInKeepBytes = host.config().keepBytes() / (recentBytes / recentEntries);
       recentEntries = 0;

@@ -52,6 +52,7 @@ public final class RaftConfig {
   private final long keepEntries;
   private final long keepBytes;
   private final long logBytesMax;
+  private final int logEntriesMax;
   private final int snapshotChunkBytes;
   private final int inflightChunksMax;
   private final long snapshotBytesPerSecond;
@@ -78,6 +79,7 @@ public final class RaftConfig {
     keepEntries = builder.keepEntries;
     keepBytes = builder.keepBytes;
     logBytesMax = builder.logBytesMax;
+    logEntriesMax = builder.logEntriesMax;
     snapshotChunkBytes = builder.snapshotChunkBytes;
     inflightChunksMax = builder.inflightChunksMax;
     snapshotBytesPerSecond = builder.snapshotBytesPerSecond;
@@ -171,6 +173,10 @@ public final class RaftConfig {
     return logBytesMax;
   }
 
+  public int logEntriesMax() {
+    return logEntriesMax;
+  }
+
   public int snapshotChunkBytes() {
     return snapshotChunkBytes;
   }
@@ -216,6 +222,7 @@ public final class RaftConfig {
         .add("keepEntries=" + keepEntries)
         .add("keepBytes=" + keepBytes)
         .add("logBytesMax=" + logBytesMax)
+        .add("logEntriesMax=" + logEntriesMax)
         .add("snapshotChunkBytes=" + snapshotChunkBytes)
         .add("inflightChunksMax=" + inflightChunksMax)
         .add("snapshotBytesPerSecond=" + snapshotBytesPerSecond)
@@ -248,6 +255,7 @@ public final class RaftConfig {
     private long keepEntries = 5_000;
     private long keepBytes;
     private long logBytesMax = 2048L * MIB;
+    private int logEntriesMax = 10_000_000;
     private int snapshotChunkBytes = 256 * KIB;
     private int inflightChunksMax = 6;
     private long snapshotBytesPerSecond = Long.MAX_VALUE;
@@ -402,6 +410,16 @@ public final class RaftConfig {
     }
 
     /**
+     * Limits the entries that a group's log keeps after a snapshot, also for a recovering follower, because the index of the log
+     * takes 16 to 32 bytes of heap for each. As many again may follow before the next snapshot, and may wait for the state
+     * machine. Takes priority over {@link #keepEntries} and {@link #snapshotEveryEntries}. Default: 10 million.
+     */
+    public Builder logEntriesMax(int value) {
+      logEntriesMax = value;
+      return this;
+    }
+
+    /**
      * The maximum size of the chunks in which a snapshot is sent. A receiver reuses up to 131,072 chunks that it already
      * has, if it has the same setting as the sender. Default: 256 KiB.
      */
@@ -479,6 +497,7 @@ public final class RaftConfig {
           !quiesceAfter.isNegative(), "quiesceAfter must not be negative, but was " + quiesceAfter);
       positive(snapshotEveryEntries, "snapshotEveryEntries");
       positive(logBytesMax, "logBytesMax");
+      positive(logEntriesMax, "logEntriesMax");
       positive(snapshotChunkBytes, "snapshotChunkBytes");
       require(
           snapshotBytesPerSecond / 1e3 * electionTimeout.toMillis() >= snapshotChunkBytes,

@@ -66,6 +66,24 @@ final class LogLimitTest {
   }
 
   @Test
+  void smallEntriesAreLimitedByTheirNumber() {
+    RaftConfig config = TestCluster.config().logEntriesMax(COMMANDS_MAX).build();
+    try (TestCluster cluster = new TestCluster(config, ListMachine.Durable::new)) {
+      Member leader = cluster.leader();
+      Member blocked = cluster.follower();
+      cluster.commit(blocked, "first");
+      synchronized (blocked.machine) {
+        for (int i = 0; i < 4 * COMMANDS_MAX; i++) {
+          cluster.commit(leader, "small");
+        }
+        assertThat(entries(blocked)).isLessThan(3 * COMMANDS_MAX);
+        awaitEntries(cluster, leader, COMMANDS_MAX);
+      }
+      cluster.commit(blocked, "last");
+    }
+  }
+
+  @Test
   void entriesFromBeforeARestartCount() {
     try (TestCluster cluster = new TestCluster(CONFIG, ListMachine.Durable::new)) {
       Member follower = cluster.follower();

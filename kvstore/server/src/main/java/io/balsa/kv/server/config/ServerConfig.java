@@ -426,6 +426,7 @@ public record ServerConfig(
               .snapshotChunkBytes((int) (memory.snapshotBytes() / SNAPSHOT_CHUNKS))
               .snapshotEveryEntries(flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE))
               .keepEntries(kept)
+              .logEntriesMax(logEntriesMax(flags, memory))
               .logBytesMax(new DiskPlan(quota(flags), Long.MAX_VALUE).logBytes(false))
               .keepBytes(kept < RaftConfig.DEFAULT.keepEntries() ? 0 : memory.archiveLogBytes())
               .snapshotBytesPerSecond(snapshotRate == 0 ? Long.MAX_VALUE : snapshotRate)
@@ -435,6 +436,15 @@ public record ServerConfig(
     } catch (InvalidConfigException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** The flags for the length of the log take priority over the plan. */
+  private static int logEntriesMax(Flags flags, MemoryPlan memory) {
+    long chosen =
+        Math.max(
+            flags.number("snapshot-catchup-entries", 0, Long.MAX_VALUE),
+            flags.numberOrDefault("snapshot-count", 1, Long.MAX_VALUE));
+    return (int) Math.min(Integer.MAX_VALUE, Math.max(chosen, memory.logEntriesMax()));
   }
 
   private static BootstrapQuorum bootstrapQuorum(Flags flags) {

@@ -182,6 +182,7 @@ final class SwarmConfig {
         .bootstrapQuorum(
             majorityStarts ? RaftConfig.BootstrapQuorum.MAJORITY : RaftConfig.BootstrapQuorum.ALL)
         .logBytesMax(pick(random, 1 << 30, 1 << 30, 20_000, 4_000))
+        .logEntriesMax(pick(random, 1 << 20, 300))
         .buildUnchecked();
   }
 
