@@ -24,6 +24,9 @@ public enum KvError {
   TOO_MANY_USERS(
       Code.RESOURCE_EXHAUSTED,
       "etcdserver: too many users, roles and permissions: delete some, or increase the heap of all members"),
+  KEY_TOO_LONG(
+      Code.INVALID_ARGUMENT,
+      "etcdserver: key is longer than 1/256 of the smallest member's heap: shorten it, or increase BALSA_HEAP"),
   TOO_MANY_SCANS(
       Code.INVALID_ARGUMENT,
       "etcdserver: too many overlapping ranges in txn request: split it, or increase --max-txn-ops"),
@@ -32,7 +35,7 @@ public enum KvError {
       "etcdserver: the puts with ignore_value in txn request copy more than 16 MiB: split it"),
   STANDBY_HEAP_TOO_SMALL(
       Code.RESOURCE_EXHAUSTED,
-      "etcdserver: the standby cluster has no memory for the source's leases or users: increase BALSA_HEAP on all its members, and follow again"),
+      "etcdserver: the standby cluster has no memory for the source's leases, users or long keys: increase BALSA_HEAP on all its members, and follow again"),
   TOO_MANY_ALARMS(Code.RESOURCE_EXHAUSTED, "etcdserver: too many alarms: disarm some first"),
   LEASE_TTL_TOO_LARGE(Code.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
   LOCK_LOST(Code.UNKNOWN, "mutex: session is expired"),

@@ -95,8 +95,10 @@ final class KeyFolders {
           .setVersion(found.getVersion())
           .build();
     }
+    // A copy, because a substring would retain the whole key.
+    ByteString folder = found.getKey().substring(0, end + separator.length());
     return KeyEntry.newBuilder()
-        .setKey(found.getKey().substring(0, end + separator.length()))
+        .setKey(ByteString.copyFrom(folder.asReadOnlyByteBuffer()))
         .setFolder(true)
         .build();
   }

@@ -15,8 +15,9 @@ import io.balsa.kv.rpc.CommandResults;
 import io.balsa.kv.state.auth.AuthState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
-/** Receives the changes of the cluster that a standby follows, unless its leases or users wouldn't fit. Thread-safe. */
+/** Receives the changes of the cluster that a standby follows, unless its leases, users or keys wouldn't fit. Thread-safe. */
 public final class StandbyService implements Feature {
   /**
    * The multiple of the usual limits that a standby accepts. A source with the same heap may exceed them, and a follower
@@ -45,7 +46,8 @@ public final class StandbyService implements Feature {
     if (!context.state().alarms().isStandby()) {
       return propose(command); // The state machine refuses it.
     }
-    if (changes.hasAuth() && !hasRoomFor(AuthState.of(changes.getAuth()))) {
+    if (longestKey(changes) > LIMIT_FACTOR * smallest.keyBytesMax()
+        || (changes.hasAuth() && !hasRoomFor(AuthState.of(changes.getAuth())))) {
       throw KvError.STANDBY_HEAP_TOO_SMALL.exception();
     }
     if (changes.getGrantedLeasesCount() == 0) {
@@ -54,6 +56,14 @@ public final class StandbyService implements Feature {
     CompletableFuture<Long> newLeases = new CompletableFuture<>();
     context.scheduler().read(newLeases, () -> countNewLeases(changes));
     return newLeases.thenCompose(count -> admit(command, count * MemoryPlan.LEASE_BYTES));
+  }
+
+  private static int longestKey(FollowedChanges changes) {
+    return Stream.concat(changes.getRevisionsList().stream(), changes.getStagedList().stream())
+        .flatMap(revision -> revision.getEventsList().stream())
+        .mapToInt(event -> event.getKv().getKey().size())
+        .max()
+        .orElse(0);
   }
 
   private boolean hasRoomFor(AuthState users) {

@@ -117,7 +117,7 @@ public final class Engine {
     BackupFeature backup = new BackupFeature(context, config.backup());
     this.admin =
         new AdminFeature(context, timers, peers, watches, leases, backup, quota.quotaBytes());
-    RequestValidator validator = new RequestValidator(config.txnOpsMax());
+    RequestValidator validator = new RequestValidator(config.txnOpsMax(), smallest::keyBytesMax);
     List<Feature> own =
         List.of(
             membership,

@@ -10,24 +10,30 @@ import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.command.KvCommandOrBuilder;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
  * Validates requests before they are proposed, without access to the store. Each method throws a
- * {@link io.balsa.kv.api.KvException} for the first violation. Immutable.
+ * {@link io.balsa.kv.api.KvException} for the first violation. Thread-safe.
  */
 public final class RequestValidator {
   /** So many scans of a range take about as long as its deletion. */
   private static final int SCANS_ALWAYS_ALLOWED = 16;
 
-  private final int txnOpsMax;
+  /** Every member has room for keys of this size. */
+  private static final int KEY_BYTES_ALWAYS_ALLOWED = 16 << 10;
 
-  public RequestValidator(int txnOpsMax) {
+  private final int txnOpsMax;
+  private final LongSupplier keyBytesMax;
+
+  public RequestValidator(int txnOpsMax, LongSupplier keyBytesMax) {
     this.txnOpsMax = txnOpsMax;
+    this.keyBytesMax = keyBytesMax;
   }
 
   public void range(RangeRequest request) {
-    requireKey(request.getKey());
+    requireRange(request.getKey(), request.getRangeEnd());
     require(
         request.getSortOrder() != RangeRequest.SortOrder.UNRECOGNIZED
             && request.getSortTarget() != RangeRequest.SortTarget.UNRECOGNIZED,
@@ -36,12 +42,13 @@ public final class RequestValidator {
 
   public void put(PutRequest request) {
     requireKey(request.getKey());
+    requireRoomFor(request.getKey().size());
     require(!request.getIgnoreValue() || request.getValue().isEmpty(), KvError.VALUE_PROVIDED);
     require(!request.getIgnoreLease() || request.getLease() == 0, KvError.LEASE_PROVIDED);
   }
 
   public void deleteRange(DeleteRangeRequest request) {
-    requireKey(request.getKey());
+    requireRange(request.getKey(), request.getRangeEnd());
   }
 
   /** Validates each operation, then checks that no branch writes a key twice, and that no key is scanned too often. */
@@ -66,7 +73,7 @@ public final class RequestValidator {
             Math.max(request.getSuccessCount(), request.getFailureCount()));
     require(ops <= opsMax, KvError.TOO_MANY_OPS);
     for (Compare compare : request.getCompareList()) {
-      requireKey(compare.getKey());
+      requireRange(compare.getKey(), compare.getRangeEnd());
     }
     ops(request.getSuccessList(), opsMax - ops);
     ops(request.getFailureList(), opsMax - ops);
@@ -134,6 +141,18 @@ public final class RequestValidator {
       }
     }
     return true;
+  }
+
+  /** A bound may be one byte longer than a key, because that is how a client names the key's successor. */
+  private void requireRange(ByteString key, ByteString end) {
+    requireKey(key);
+    requireRoomFor(Math.max(key.size(), end.size()) - 1);
+  }
+
+  private void requireRoomFor(int keyBytes) {
+    require(
+        keyBytes <= KEY_BYTES_ALWAYS_ALLOWED || keyBytes <= keyBytesMax.getAsLong(),
+        KvError.KEY_TOO_LONG);
   }
 
   private static void requireKey(ByteString key) {

@@ -84,7 +84,7 @@ public final class ElectionService {
 
   private CompletableFuture<LeaderResponse> leader(LeaderRequest request, Call call) {
     LockQueue queue = new LockQueue(kv.forCaller(call), request.getName());
-    return kv.readLinearizable(queue::holder).thenApply(this::toLeaderResponse);
+    return kv.readLinearizable(call, queue::holder).thenApply(this::toLeaderResponse);
   }
 
   private LeaderResponse toLeaderResponse(LockQueue.Holder result) {

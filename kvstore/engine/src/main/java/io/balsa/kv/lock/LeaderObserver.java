@@ -11,6 +11,7 @@ import io.balsa.kv.proto.WatchCreateRequest.FilterType;
 import io.balsa.kv.proto.WatchRequest;
 import io.balsa.kv.proto.WatchResponse;
 import io.balsa.kv.proto.election.LeaderResponse;
+import io.balsa.kv.rpc.MemoryBudget;
 import io.balsa.kv.watch.WatchHub;
 import io.balsa.kv.watch.WatchSink;
 import io.balsa.kv.watch.WatchStream;
@@ -41,21 +42,27 @@ final class LeaderObserver {
   private final WatchHub hub;
   private final StreamCall<LeaderResponse> call;
 
+  private final MemoryBudget.Reservation unread;
   private volatile @Nullable WatchStream stream;
+
+  /** The size of the responses since the client was last ready. Guarded by {@code this}. */
+  private long unreadBytes;
 
   LeaderObserver(LockQueue queue, WatchHub hub, StreamCall<LeaderResponse> call) {
     this.queue = queue;
     this.hub = hub;
     this.call = call;
+    this.unread = call.memory().openReservation();
   }
 
   void start() {
     call.onReady(this::onReady);
     call.onEnd(this::onCancel);
-    handleHolder(queue.kv().readLinearizable(queue::holder));
+    handleHolder(queue.kv().readLinearizable(call, queue::holder));
   }
 
   private void onReady() {
+    clearUnread();
     WatchStream current = stream;
     if (current != null) {
       current.onReady();
@@ -63,6 +70,7 @@ final class LeaderObserver {
   }
 
   private void onCancel() {
+    unread.close();
     WatchStream current = stream;
     if (current != null) {
       current.onCancel();
@@ -89,8 +97,10 @@ final class LeaderObserver {
     if (result.holder().isPresent()) {
       KeyValue leader = result.holder().get();
       sendLeader(queue.kv().headerAt(result.revision()), leader);
+      call.memory().clear();
       watch(new FollowWatch(), key(leader.getKey()).setStartRevision(next));
     } else {
+      call.memory().clear();
       WatchCreateRequest.Builder allTickets = key(queue.prefix()).setRangeEnd(queue.prefixEnd());
       watch(new AwaitWatch(), allTickets.addFilters(FilterType.NODELETE).setStartRevision(next));
     }
@@ -102,6 +112,21 @@ final class LeaderObserver {
 
   private void sendLeader(ResponseHeader header, KeyValue leader) {
     call.send(LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    countUnread(leader.getSerializedSize());
+    if (call.isReady()) {
+      clearUnread();
+    }
+  }
+
+  /** Counts the responses in the transport, which outlive the read or the watch that has reserved their memory. */
+  private synchronized void countUnread(long sentBytes) {
+    unreadBytes += sentBytes * call.memory().copies();
+    unread.set(unreadBytes);
+  }
+
+  private synchronized void clearUnread() {
+    unreadBytes = 0;
+    unread.set(0);
   }
 
   private void watch(ObserverWatch step, WatchCreateRequest.Builder request) {
@@ -148,7 +173,7 @@ final class LeaderObserver {
       if (KeyDeletionWaiter.isRefusal(response)) {
         end(() -> call.fail(KvError.TOO_MANY_REQUESTS.exception()));
       } else if (response.getCanceled()) {
-        end(() -> handleHolder(queue.kv().readApplied(queue::holder)));
+        end(() -> handleHolder(queue.kv().readApplied(call, queue::holder)));
       }
       for (Event event : response.getEventsList()) {
         if (!hasEnded) {
@@ -195,7 +220,7 @@ final class LeaderObserver {
     @Override
     @Nullable Runnable onEvent(Event event, ResponseHeader header) {
       if (event.getType() == Event.EventType.DELETE) {
-        return () -> handleHolder(queue.kv().readApplied(queue::holder));
+        return () -> handleHolder(queue.kv().readApplied(call, queue::holder));
       }
       sendLeader(header, event.getKv());
       return null;

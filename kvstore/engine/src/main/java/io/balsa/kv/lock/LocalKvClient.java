@@ -3,6 +3,7 @@ package io.balsa.kv.lock;
 import io.balsa.kv.api.KvException;
 import io.balsa.kv.call.Call;
 import io.balsa.kv.keys.RequestValidator;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.LeaseGrantRequest;
 import io.balsa.kv.proto.LeaseGrantResponse;
 import io.balsa.kv.proto.LeaseRevokeRequest;
@@ -38,6 +39,7 @@ public final class LocalKvClient {
       RequestRouter router,
       KvStateMachine state,
       RequestValidator validator,
+      AbandonedCalls abandoned,
       Scheduler reads,
       RandomGenerator random,
       BiFunction<LeaseGrantRequest, KvCommand, CompletableFuture<LeaseGrantResponse>> grants) {}
@@ -116,6 +118,27 @@ public final class LocalKvClient {
 
   <T> CompletableFuture<T> readLinearizable(Function<ReadView, T> read) {
     return parts.router().readBarrier().thenCompose(passed -> readApplied(read));
+  }
+
+  /** Like {@link #readApplied(Function)}, for the response of a call, which is charged for the memory and the time. */
+  <T> CompletableFuture<T> readApplied(Call call, BiFunction<ReadView, ResultMemory, T> read) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    parts
+        .reads()
+        .read(
+            call.client(),
+            call.memory(),
+            result,
+            memory -> onView(view -> read.apply(view, memory)));
+    return result;
+  }
+
+  <T> CompletableFuture<T> readLinearizable(Call call, BiFunction<ReadView, ResultMemory, T> read) {
+    return parts.router().readBarrier().thenCompose(passed -> readApplied(call, read));
+  }
+
+  AbandonedCalls abandoned() {
+    return parts.abandoned();
   }
 
   private <T> T onView(Function<ReadView, T> read) {

@@ -23,6 +23,7 @@ public final class LockFeature implements Feature {
                 context.router(),
                 context.state(),
                 validator,
+                new AbandonedCalls(context.memory().requests().bytesMax() / 2),
                 context.scheduler(),
                 context.runtime().random(),
                 leases::grant));

@@ -1,6 +1,7 @@
 package io.balsa.kv.lock;
 
 import com.google.protobuf.ByteString;
+import io.balsa.kv.model.ResultMemory;
 import io.balsa.kv.proto.Compare;
 import io.balsa.kv.proto.DeleteRangeRequest;
 import io.balsa.kv.proto.KeyValue;
@@ -147,9 +148,18 @@ record LockQueue(LocalKvClient kv, ByteString name) {
         view.currentRevision());
   }
 
-  Holder holder(ReadView view) {
-    RangeRequest first = tickets().setSortOrder(RangeRequest.SortOrder.ASCEND).build();
-    return new Holder(view.range(first).getKvsList().stream().findFirst(), view.currentRevision());
+  /** Reads only the holder's value. */
+  Holder holder(ReadView view, ResultMemory memory) {
+    RangeRequest first =
+        tickets().setSortOrder(RangeRequest.SortOrder.ASCEND).setKeysOnly(true).build();
+    Optional<KeyValue> holder =
+        view.range(first, memory).getKvsList().stream()
+            .findFirst()
+            .map(
+                kv ->
+                    view.range(RangeRequest.newBuilder().setKey(kv.getKey()).build(), memory)
+                        .getKvs(0));
+    return new Holder(holder, view.currentRevision());
   }
 
   /** Returns a request for one ticket: the oldest one if sorted in ascending order, the newest one if descending. */

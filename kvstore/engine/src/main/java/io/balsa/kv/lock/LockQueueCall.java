@@ -47,6 +47,7 @@ final class LockQueueCall<T> {
   private final Options options;
   private final Function<Grant, T> toResponse;
   private final CompletableFuture<T> response = new CompletableFuture<>();
+  private final CompletableFuture<Void> cleanedUp = new CompletableFuture<>();
 
   /** The lease granted for this call; 0 before the grant, or if the client specified a lease. */
   private long grantedLease;
@@ -86,8 +87,10 @@ final class LockQueueCall<T> {
 
   /** Starts the call. The returned future must be cancelled when the client cancels the call. */
   CompletableFuture<T> start() {
-    var unused = response.whenComplete((value, failure) -> cancelWaiter());
-    if (options.lease() != 0) {
+    var unused = response.whenComplete((value, failure) -> onEnded(failure));
+    if (queue.kv().abandoned().isFull()) {
+      fail(KvError.TOO_MANY_REQUESTS.exception());
+    } else if (options.lease() != 0) {
       join(options.lease());
     } else {
       // The lease id is stored even if the client has cancelled the call, so that the lease is
@@ -179,7 +182,10 @@ final class LockQueueCall<T> {
     then(waiter.deletion(), deleted -> recheckPosition(candidate));
   }
 
-  private void cancelWaiter() {
+  private void onEnded(@Nullable Throwable failure) {
+    if (failure != null) {
+      queue.kv().abandoned().add(queue.name().size() + options.value().size(), cleanedUp);
+    }
     KeyDeletionWaiter waiter = deletionWaiter;
     if (waiter != null) {
       waiter.cancel();
@@ -228,6 +234,8 @@ final class LockQueueCall<T> {
       release(
           () -> queue.leave(claim, !is(KvError.SERVER_STOPPED, reason)),
           "key " + claim.getKey().toStringUtf8());
+    } else {
+      cleanedUp.complete(null);
     }
   }
 
@@ -251,7 +259,10 @@ final class LockQueueCall<T> {
                   if (failure != null && isTemporary(failure)) {
                     var unusedRetry =
                         queue.kv().pause(RETRY_PAUSE).thenRun(() -> release(removal, what));
-                  } else if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
+                    return;
+                  }
+                  cleanedUp.complete(null);
+                  if (failure != null && !is(KvError.SERVER_STOPPED, failure)) {
                     log.warn(
                         "failed to release {}; other clients can't acquire the lock until the lease"
                             + " expires: {}",

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 
 /**
- * The memory of the smallest member for leases and users, which each member must be able to hold. These limits are checked
+ * The memory of the smallest member for leases, users and long keys, which each member must be able to hold. These limits are checked
  * before a proposal, never when a command is applied, so members needn't agree on them. Thread-safe.
  */
 public final class ClusterMemory implements Feature {
@@ -36,6 +36,7 @@ public final class ClusterMemory implements Feature {
             .setMemberId(context.self().value())
             .setLeases(plan.bytes(Part.LEASES))
             .setUsers(plan.bytes(Part.USERS))
+            .setKey(plan.keyBytesMax())
             .build();
     this.refreshedNanos = context.runtime().nanoTime();
     peers.serve(
@@ -60,6 +61,10 @@ public final class ClusterMemory implements Feature {
 
   public long userBytesMax() {
     return smallest(MemoryLimits::getUsers);
+  }
+
+  public long keyBytesMax() {
+    return smallest(MemoryLimits::getKey);
   }
 
   private long smallest(ToLongFunction<MemoryLimits> part) {

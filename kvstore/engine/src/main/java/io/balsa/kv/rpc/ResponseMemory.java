@@ -105,6 +105,19 @@ public final class ResponseMemory {
     return current;
   }
 
+  /** Frees the memory between two reads of a stream. */
+  public void clear() {
+    if (reserved > 0) {
+      reserved = 0;
+      reservation().set(0);
+    }
+  }
+
+  /** Opens a further reservation in the same budget, which the caller must close. */
+  public MemoryBudget.Reservation openReservation() {
+    return budget.open();
+  }
+
   /** Returns how many times a response is in memory at once. */
   public int copies() {
     return copies;

@@ -28,7 +28,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 final class RequestValidatorTest {
-  private final RequestValidator check = new RequestValidator(128);
+  private final RequestValidator check = new RequestValidator(128, () -> 1 << 20);
 
   @Test
   void requestWithoutKeyIsRejected() {
@@ -129,7 +129,7 @@ final class RequestValidatorTest {
 
     accepted(() -> check.txn(sixteen));
     rejected(KvError.TOO_MANY_SCANS, () -> check.txn(seventeen));
-    accepted(() -> new RequestValidator(17 * 8).txn(seventeen));
+    accepted(() -> new RequestValidator(17 * 8, () -> 1 << 20).txn(seventeen));
   }
 
   @Test

@@ -94,7 +94,8 @@ final class LockQueueCallTest {
         new LocalKvClient.Parts(
             member,
             state,
-            new RequestValidator(128),
+            new RequestValidator(128, () -> 1 << 20),
+            new AbandonedCalls(1 << 20),
             reads,
             runtime.random(),
             (request, caller) -> grant(request)));
@@ -126,6 +127,22 @@ final class LockQueueCallTest {
     await(() -> state.events().currentRevision() == 3);
     assertThat(keys()).isEmpty();
     assertThat(leases()).containsExactly(lease);
+  }
+
+  @Test
+  void callsAreRefusedWhileTooManyCancelledOnesAwaitTheirCleanUp() throws Exception {
+    long lease = newLease();
+    LockQueue longName = new LockQueue(kv, ByteString.copyFrom(new byte[100_000]));
+    replica.holdProposals(true);
+    for (int i = 0; i < 3; i++) {
+      call(longName, lease).cancel(false);
+    }
+
+    assertThat(call(lease)).isCompletedExceptionally();
+
+    replica.holdProposals(false);
+    await(() -> !kv.abandoned().isFull());
+    resultOf(call(lease));
   }
 
   @Test

@@ -16,21 +16,31 @@ import io.balsa.kv.proto.AuthUserAddRequest;
 import io.balsa.kv.proto.AuthenticateRequest;
 import io.balsa.kv.proto.Permission;
 import io.balsa.kv.proto.PutRequest;
+import io.balsa.kv.proto.RangeRequest;
 import io.balsa.kv.proto.RequestOp;
 import io.balsa.kv.proto.TxnRequest;
 import io.balsa.kv.proto.WatchGrpc;
+import io.balsa.kv.proto.election.CampaignRequest;
+import io.balsa.kv.proto.election.ElectionGrpc;
+import io.balsa.kv.proto.election.LeaderRequest;
 import io.balsa.kv.testkit.cluster.Cluster;
+import io.balsa.kv.testkit.process.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntConsumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -184,6 +194,53 @@ final class ClientMemoryTest {
     assertThatThrownBy(() -> stranger.logIn("u", "p")).hasMessageContaining("UNAVAILABLE");
 
     assertThat(connect().withToken(token).kv().put(LARGE_PUT).hasHeader()).isTrue();
+  }
+
+  @Test
+  void lengthOfKeysIsLimitedByTheHeap() throws Exception {
+    AuthClient client = start(1, SMALLEST);
+    ByteString longest = ByteString.copyFrom(new byte[120 << 10]);
+    ByteString next = longest.concat(KEY);
+
+    client.kv().put(PutRequest.newBuilder().setKey(longest).build());
+
+    assertFails(
+        KvError.KEY_TOO_LONG, () -> client.kv().put(PutRequest.newBuilder().setKey(next).build()));
+    assertThat(
+            client
+                .kv()
+                .range(RangeRequest.newBuilder().setKey(longest).setRangeEnd(next).build())
+                .getCount())
+        .isOne();
+  }
+
+  @Test
+  void observersOfALargeValueWaitForMemory() throws Exception {
+    var election = ElectionGrpc.newBlockingStub(start(1, SMALLEST).kv().getChannel());
+    ByteString value = ByteString.copyFrom(new byte[1_500_000]);
+    election.campaign(CampaignRequest.newBuilder().setName(KEY).setValue(value).build());
+
+    for (int i = 0; i < 30; i++) {
+      var unread =
+          election.getChannel().newCall(ElectionGrpc.getObserveMethod(), CallOptions.DEFAULT);
+      unread.start(new ClientCall.Listener<>() {}, new Metadata());
+      unread.sendMessage(LeaderRequest.newBuilder().setName(KEY).build());
+      unread.halfClose();
+    }
+
+    Pattern waiting = Pattern.compile("balsa_client_memory_waiting.kind=.responses.. [1-9]");
+    Await.until("observers wait", Duration.ofSeconds(15), () -> waiting.matcher(metrics()).find());
+  }
+
+  private String metrics() {
+    try (InputStream page =
+        URI.create("http://127.0.0.1:" + cluster.member(0).clientPort() + "/metrics")
+            .toURL()
+            .openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Test

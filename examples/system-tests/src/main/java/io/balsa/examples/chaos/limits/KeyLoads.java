@@ -62,7 +62,7 @@ final class KeyLoads {
     Draw draw = context.draw();
     int count = draw.size("keys", KEYS_MAX);
     // The state holds several copies of a key.
-    int keyBytes = draw.size("key-bytes", Load.VALID_BYTES, Load.TOTAL_BYTES / 2, count);
+    int keyBytes = draw.size("key-bytes", Load.VALID_KEY_BYTES, Load.TOTAL_BYTES / 2, count);
     int valueBytes =
         draw.size("value-bytes", Load.VALID_BYTES - keyBytes, Load.TOTAL_BYTES / 2, count);
     return new KeyLoads(context, new NumberedKeys(context.prefix(), count, keyBytes, valueBytes))

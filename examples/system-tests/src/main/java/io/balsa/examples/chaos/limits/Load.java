@@ -25,6 +25,9 @@ enum Load {
   /** The size of a key and a value that a member must accept: just below the default of {@code --max-request-bytes}. */
   static final int VALID_BYTES = 1_500_000;
 
+  /** The size of a key that the smallest member must accept: just below 1/256 of its heap. */
+  static final int VALID_KEY_BYTES = 120_000;
+
   /** The largest size of a field that a member may refuse. */
   static final int EXCESSIVE_BYTES = 3 << 20;
 
