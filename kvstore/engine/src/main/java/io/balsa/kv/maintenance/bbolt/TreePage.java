@@ -13,6 +13,9 @@ final class TreePage {
   /** As in files that bbolt writes. Two values that don't fit into one page waste less space together. */
   private static final int ENTRIES_MIN = 2;
 
+  /** Larger values get a leaf each, because a page is encoded as a whole. */
+  private static final int PAIR_BYTES_MAX = 256 << 10;
+
   private final boolean isLeaf;
   private final List<Element> elements = new ArrayList<>();
   private long bytes = BboltFormat.PAGE_HEADER_BYTES;
@@ -59,6 +62,9 @@ final class TreePage {
 
   /** Returns whether an element with a key and value of this size still belongs on this page. */
   boolean hasRoomFor(long contentBytes) {
+    if (isLeaf && bytes + contentBytes > PAIR_BYTES_MAX) {
+      return elements.isEmpty();
+    }
     return elements.size() < (isLeaf ? ENTRIES_MIN : CHILDREN_MIN)
         || bytes + BboltFormat.ELEMENT_BYTES + contentBytes <= BboltFormat.PAGE_BYTES;
   }
