@@ -156,6 +156,8 @@ public final class SpaceWorkload implements Workload {
 
   @Override
   public void check() {
+    // Until a member has measured its disk again, it may admit a backlog of only a few puts.
+    run.sleep(300 * MILLI);
     recover();
     long written = 0;
     for (PutRequest put = put();
