@@ -79,7 +79,7 @@ final class LogLimitTest {
         assertThat(entries(blocked)).isLessThan(3 * COMMANDS_MAX);
         awaitEntries(cluster, leader, COMMANDS_MAX);
       }
-      cluster.commit(blocked, "last");
+      cluster.awaitAgreement(cluster.all(), 4 * COMMANDS_MAX);
     }
   }
 
