@@ -57,10 +57,10 @@ final class LogLimitTest {
       Member leader = cluster.leader();
       commit(cluster, leader, 10);
       leader.node.takeSnapshot().join();
-      cluster.commit(leader, COMMAND.repeat(3));
+      long unflushed = cluster.commit(leader, COMMAND.repeat(3)).id().index();
       synchronized (leader.machine) {
         leader.node.limitLog(1_000);
-        cluster.await("only the unflushed entry", () -> entries(leader) == 1);
+        cluster.await("a compaction", () -> leader.node.status().firstIndex() == unflushed);
       }
     }
   }
