@@ -146,6 +146,10 @@ final class CoreUnderTest {
 
   private long proposals;
 
+  void fillLogBacklog() {
+    core.setLogBacklogFull(true);
+  }
+
   /** Reports all submitted writes as durable. */
   List<String> completeWrites() {
     return step(new Input.Persisted(lastPersistId));
