@@ -44,6 +44,9 @@ public final class StateSpace {
   /** The value of {@link #removedBytes} before the history was last rewritten. */
   private volatile long reclaimedBytes;
 
+  /** The value of {@link #removedBytes} before the {@link #KEY_TABLES} were last rewritten under pressure. */
+  private volatile long reclaimedKeyBytes;
+
   StateSpace(OrderedStore store, StatePublisher publisher, Compactor compactor) {
     this.store = store;
     this.publisher = publisher;
@@ -105,12 +108,21 @@ public final class StateSpace {
     reclaim(List.of(RowRange.ALL));
   }
 
-  /** Rewrites the history if it has more dead bytes than the plan allows, and the ranges with too many tombstones. Blocks like {@link #reclaimAll}. */
+  /**
+   * Rewrites the history if it has more dead bytes than the plan allows, and the ranges with too many tombstones. Under
+   * pressure, also rewrites the keys after a compaction. Blocks like {@link #reclaimAll}.
+   */
   public void reclaimExcess(DiskPlan plan, boolean underPressure) {
     measure();
     long live = liveBytes();
     boolean hasExcess = storedBytes - live > plan.deadBytes(live, underPressure);
     List<RowRange> ranges = new ArrayList<>(store.takeTombstoneRanges());
+    // Deleted keys count in deletionBytes until a rewrite, and long ones leave too few tombstones
+    // to cause one.
+    if (underPressure && removedBytes() - reclaimedKeyBytes > plan.deadBytes(live, true)) {
+      reclaimedKeyBytes = removedBytes();
+      ranges.addAll(KEY_TABLES);
+    }
     if ((!hasExcess && ranges.isEmpty()) || (!underPressure && isWritingInSteps())) {
       return;
     }

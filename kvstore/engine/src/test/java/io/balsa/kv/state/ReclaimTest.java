@@ -117,6 +117,39 @@ class ReclaimTest {
     }
   }
 
+  /** Their tombstones are too few for a rewrite, but the room for deleting them again could keep the store from accepting writes. */
+  @Test
+  void deletedLongKeysStopCountingUnderPressure() {
+    try (KvStateMachine machine = KvStateMachine.open(dir, CONFIG)) {
+      for (int i = 0; i < 2_000; i++) {
+        apply(machine, put("short" + i, ""));
+      }
+      Random random = new Random(5);
+      byte[] suffix = new byte[20_000];
+      ByteString prefix = ByteString.copyFromUtf8("long");
+      for (int i = 0; i < 100; i++) {
+        random.nextBytes(suffix);
+        ByteString key = prefix.concat(ByteString.copyFrom(suffix));
+        apply(machine, KvCommand.newBuilder().setPut(PutRequest.newBuilder().setKey(key)));
+      }
+      StateSpace space = machine.space();
+      space.reclaimAll();
+      long before = space.deletionBytes();
+
+      var longKeys =
+          DeleteRangeRequest.newBuilder().setKey(prefix).setRangeEnd(ByteString.copyFromUtf8("m"));
+      apply(machine, KvCommand.newBuilder().setDeleteRange(longKeys));
+      var history = CompactionRequest.newBuilder().setRevision(machine.events().currentRevision());
+      apply(machine, KvCommand.newBuilder().setCompaction(history));
+      while (machine.compactStep()) {
+        assertThat(space.isSettled()).isFalse();
+      }
+      space.reclaimExcess(new DiskPlan(16 << 20, Long.MAX_VALUE), true);
+
+      assertThat(space.deletionBytes()).isLessThan(before / 10);
+    }
+  }
+
   /** A read or write that starts and ends within one reclaim wasn't blocked by it. */
   @Test
   void readsAndWritesContinueDuringReclaim() throws Exception {
