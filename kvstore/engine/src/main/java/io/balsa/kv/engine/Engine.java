@@ -63,6 +63,7 @@ public final class Engine {
   private final DiskMonitor disk;
   private final ReadinessGate gate;
   private final MembershipFeature membership;
+  private final ClusterMemory smallest;
   private final AuthFeature auth;
   private final AdminFeature admin;
   private final CallTimers timers = new CallTimers();
@@ -107,7 +108,7 @@ public final class Engine {
     this.gate = new ReadinessGate(parts.node()::status, context.timers());
     this.membership =
         new MembershipFeature(context, members, parts.network(), config.memberRules());
-    ClusterMemory smallest = new ClusterMemory(context, peers, config.memory());
+    this.smallest = new ClusterMemory(context, peers, config.memory());
     this.auth =
         new AuthFeature(context, config.auth(), config.memory(), smallest, parts.processors());
     LeaseFeature leases =
@@ -236,7 +237,7 @@ public final class Engine {
         auth.authenticator(),
         rates::admit,
         context.memory(),
-        new ElementLimit(config.memory(), config.txnOpsMax()),
+        new ElementLimit(smallest::decodedCommandBytesMax, config.txnOpsMax()),
         Stream.concat(Stream.of(timers), observers.stream()).toList(),
         context.runtime());
   }

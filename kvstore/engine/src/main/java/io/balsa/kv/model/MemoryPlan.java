@@ -162,6 +162,11 @@ public record MemoryPlan(long heapBytes, long baseBytes, int commandBytes, boole
     return heapBytes / 256;
   }
 
+  /** The heap that one decoded command may take, if its size is beyond what every member supports. No part counts it. */
+  public long decodedCommandBytesMax() {
+    return heapBytes / 4;
+  }
+
   /** The heap for the chunks of the snapshots that are being sent or received. */
   public long snapshotBytes() {
     return snapshotBytes(heapBytes);

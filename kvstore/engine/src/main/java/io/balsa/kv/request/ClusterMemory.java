@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 
 /**
- * The memory of the smallest member for leases, users and long keys, which each member must be able to hold. These limits are checked
+ * The memory of the smallest member for leases, users, long keys and large commands, which each member must be able to hold. These limits are checked
  * before a proposal, never when a command is applied, so members needn't agree on them. Thread-safe.
  */
 public final class ClusterMemory implements Feature {
@@ -37,6 +37,7 @@ public final class ClusterMemory implements Feature {
             .setLeases(plan.bytes(Part.LEASES))
             .setUsers(plan.bytes(Part.USERS))
             .setKey(plan.keyBytesMax())
+            .setDecodedCommand(plan.decodedCommandBytesMax())
             .build();
     this.refreshedNanos = context.runtime().nanoTime();
     peers.serve(
@@ -65,6 +66,10 @@ public final class ClusterMemory implements Feature {
 
   public long keyBytesMax() {
     return smallest(MemoryLimits::getKey);
+  }
+
+  public long decodedCommandBytesMax() {
+    return smallest(MemoryLimits::getDecodedCommand);
   }
 
   private long smallest(ToLongFunction<MemoryLimits> part) {

@@ -53,7 +53,7 @@ public final class TestMember implements Authenticator {
             client -> {},
             new ClientMemory(
                 budget, budget, budget, budget, budget, budget, new ClientRejections()),
-            new ElementLimit(MemoryPlan.DEFAULT, 128),
+            new ElementLimit(MemoryPlan.DEFAULT::decodedCommandBytesMax, 128),
             List.of((rpc, transport) -> (status, nanos) -> outcomes.add(status)),
             runtime);
   }

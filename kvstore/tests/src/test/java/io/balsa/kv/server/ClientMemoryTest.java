@@ -258,14 +258,16 @@ final class ClientMemoryTest {
   }
 
   @Test
-  void rolesAreLimitedByTheSmallestMember() throws Exception {
-    AuthClient client = start(2, "--balsa-memory=128MiB");
+  void rolesAndOperationsAreLimitedByTheSmallestMember() throws Exception {
+    AuthClient client = start(2, "--balsa-memory=128MiB", "--max-txn-ops=100000");
     cluster.member(1).stop();
     cluster.member(1).start(SMALLEST);
     cluster.member(1).awaitReady();
     String name = "r".repeat(10_000);
 
     assertFailsWithin(20, KvError.TOO_MANY_USERS, number -> client.addRole(name + number));
+    assertThat(client.kv().txn(nested(15_000, 1)).getResponsesCount()).isEqualTo(15_000);
+    assertFails(KvError.TOO_MANY_OPS, () -> client.kv().txn(nested(16_000, 1)));
 
     AuthClient root = client.enableAuth();
     root.auth().roleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name + 1).build());
