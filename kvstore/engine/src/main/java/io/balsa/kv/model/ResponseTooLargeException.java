@@ -8,6 +8,6 @@ public final class ResponseTooLargeException extends RuntimeException {
     super(
         "the response is larger than "
             + bytesMax
-            + " bytes; set a limit in the request or use RangeStream");
+            + " bytes; set a limit in the request, use RangeStream (etcdctl get --stream), or increase BALSA_HEAP");
   }
 }

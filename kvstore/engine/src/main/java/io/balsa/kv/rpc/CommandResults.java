@@ -24,6 +24,6 @@ public final class CommandResults {
     return new CallException(
         Code.RESOURCE_EXHAUSTED,
         "etcdserver: the request was applied, but its response doesn't fit into the"
-            + " memory of this member; read fewer keys in a transaction that writes");
+            + " memory of this member; omit prev_kv, or read fewer keys in a transaction that writes");
   }
 }
