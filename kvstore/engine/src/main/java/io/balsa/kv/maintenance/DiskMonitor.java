@@ -132,8 +132,7 @@ public final class DiskMonitor {
             Math.min(volumes.get(0).usableBytes() - deletionBytes, volumes.get(1).usableBytes()));
     headroomBytes = usable - plan.reserveBytes();
     setPressure(usable < plan.pressureBytes(isUnderPressure), usable);
-    // The margin prevents the next put from starting the shortage again.
-    setShort(headroomBytes <= (isShort ? plan.reserveBytes() / 4 : 0), usable);
+    setShort(usable <= plan.shortageBytes(isShort), usable);
 
     NodeStatus status = node.status();
     node.limitLog(plan.logBytes(!keepsLogForFollower(status) && isUnderPressure));
@@ -182,9 +181,10 @@ public final class DiskMonitor {
   private void setShort(boolean shortage, long usableBytes) {
     if (shortage && !isShort) {
       LOG.warn(
-          "this member's disk is nearly full: {} MiB are free besides the room for deletions, and the reserve is {} MiB. Free up disk space, or the member will fall behind",
+          "this member's disk is nearly full: {} MiB are free besides the room for deletions, and the reserve is {} MiB. Free up disk space until more than {} MiB are free, or the member will fall behind",
           usableBytes >> 20,
-          plan.reserveBytes() >> 20);
+          plan.reserveBytes() >> 20,
+          plan.shortageBytes(true) >> 20);
     } else if (isShort && !shortage) {
       LOG.info("this member's disk has room again: {} MiB are free", usableBytes >> 20);
     }

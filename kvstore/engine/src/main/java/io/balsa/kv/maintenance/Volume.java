@@ -14,8 +14,13 @@ public interface Volume {
   /** The free space; {@link Long#MAX_VALUE} if it is unknown. May block. */
   long usableBytes();
 
-  /** Returns the file system of an existing directory. */
+  /** Returns the file system that has a directory, or will have it once it is created. */
   static Volume of(Path directory) {
+    Path absolute = directory.toAbsolutePath();
+    Path parent = absolute.getParent();
+    if (parent != null && Files.notExists(absolute)) {
+      return of(parent);
+    }
     try {
       return new OfStore(Files.getFileStore(directory));
     } catch (IOException e) {

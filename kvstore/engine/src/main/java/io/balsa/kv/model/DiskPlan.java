@@ -29,9 +29,22 @@ public record DiskPlan(long quotaBytes, long volumeBytes) {
     return underPressure ? Math.min(usual / 4, 32 * MIB) : usual;
   }
 
+  /**
+   * The size of a log segment. With smaller segments, more flushes would have to switch to a new file. With larger ones, compaction would
+   * free space later. The reserve must hold several, because a deletion may need a new one.
+   */
+  public long segmentBytes() {
+    return Math.max(64 << 10, Math.min(16 * MIB, Long.highestOneBit(reserveBytes() / 4)));
+  }
+
   /** The free space that is kept for deletions, compactions, and the rewriting of files. */
   public long reserveBytes() {
     return Math.min(volumeBytes / 8, Math.max(128 * MIB, dataBytes() / 4));
+  }
+
+  /** The free space up to which a member is short of space. A shortage ends at a higher mark, or the next put would start it again. */
+  public long shortageBytes(boolean isShort) {
+    return reserveBytes() + (isShort ? reserveBytes() / 4 : 0);
   }
 
   /** The free space below which the disk is under pressure. Pressure ends at a higher mark, because the log then grows again. */

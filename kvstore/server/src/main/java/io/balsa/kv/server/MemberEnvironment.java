@@ -1,6 +1,7 @@
 package io.balsa.kv.server;
 
 import io.balsa.kv.maintenance.Volume;
+import io.balsa.kv.model.DiskPlan;
 import io.balsa.kv.model.ResourceStack;
 import io.balsa.kv.request.Replica;
 import io.balsa.kv.server.config.ServerConfig;
@@ -29,15 +30,9 @@ public interface MemberEnvironment {
       new MemberEnvironment() {
         @Override
         public LogStore log(Path dir) {
-          return FileLogStore.on(Disk.ofSystemWithoutFlush(), dir, SEGMENT_BYTES);
+          return FileLogStore.on(Disk.ofSystemWithoutFlush(), dir, segmentBytes(volume(dir)));
         }
       };
-
-  /**
-   * The size of a log segment. With smaller segments, more flushes would have to switch to a new file. With larger
-   * ones, log compaction would free disk space later.
-   */
-  long SEGMENT_BYTES = 16L << 20;
 
   /** Returns a runtime that can be used until the resources are closed. */
   default RaftRuntime runtime(ResourceStack resources) {
@@ -54,7 +49,7 @@ public interface MemberEnvironment {
     return Disk.ofSystem();
   }
 
-  /** Returns the file system of an existing directory. */
+  /** Returns the file system of a directory, which needn't exist yet. */
   default Volume volume(Path dir) {
     return Volume.of(dir);
   }
@@ -65,7 +60,11 @@ public interface MemberEnvironment {
 
   /** Opens the Raft log, and creates it if necessary. */
   default LogStore log(Path dir) {
-    return FileLogStore.on(disk(), dir, SEGMENT_BYTES);
+    return FileLogStore.on(disk(), dir, segmentBytes(volume(dir)));
+  }
+
+  private static long segmentBytes(Volume volume) {
+    return new DiskPlan(0, volume.totalBytes()).segmentBytes();
   }
 
   default OrderedStore store(Path dir, KvStateConfig config) {

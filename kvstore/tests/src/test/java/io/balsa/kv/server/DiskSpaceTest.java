@@ -27,12 +27,11 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members on volumes of the documented size. A volume's free space is its size minus the member's real files. */
+/** Members on volumes of limited size. A volume's free space is its size minus the member's real files. */
 @Timeout(180)
 final class DiskSpaceTest {
   private static final int MIB = 1 << 20;
@@ -40,7 +39,11 @@ final class DiskSpaceTest {
   private static final long VOLUME_BYTES = 512 * MIB;
 
   @TempDir private Path dir;
+  private long volumeBytes;
+
+  @SuppressWarnings("NullAway.Init") // Each test starts it on its own volumes.
   private Cluster cluster;
+
   private final List<Machine> machines = new ArrayList<>();
 
   private final class Machine implements MemberEnvironment, Volume {
@@ -63,14 +66,14 @@ final class DiskSpaceTest {
 
     @Override
     public long totalBytes() {
-      return VOLUME_BYTES;
+      return volumeBytes;
     }
 
     @Override
     public long usableBytes() {
       long used = bytesIn(member.dataDir());
       peakBytes.accumulateAndGet(used, Math::max);
-      return isFilled ? MIB : VOLUME_BYTES - used;
+      return isFilled ? MIB : volumeBytes - used;
     }
 
     boolean acceptsPut() {
@@ -98,11 +101,14 @@ final class DiskSpaceTest {
     return sizes.values().stream().mapToLong(size -> size).sum();
   }
 
-  @BeforeEach
-  void start() {
-    cluster =
-        TestClusters.stopped(dir, 3, "--quota-backend-bytes=" + QUOTA_BYTES, "--unsafe-no-fsync");
-    for (int i = 0; i < 3; i++) {
+  private void startOnDocumentedVolumes() {
+    start(3, VOLUME_BYTES, "--quota-backend-bytes=" + QUOTA_BYTES, "--unsafe-no-fsync");
+  }
+
+  private void start(int members, long bytes, String... flags) {
+    volumeBytes = bytes;
+    cluster = TestClusters.stopped(dir, members, flags);
+    for (int i = 0; i < members; i++) {
       machines.add(new Machine(i));
     }
     machines.forEach(machine -> machine.server.ready().join());
@@ -118,6 +124,7 @@ final class DiskSpaceTest {
 
   @Test
   void writesAreRefusedOnlyWhileNoMajorityHasRoom() {
+    startOnDocumentedVolumes();
     Machine leader = machines.get(0);
     leader.isFilled = true;
     cluster.await(
@@ -136,6 +143,7 @@ final class DiskSpaceTest {
 
   @Test
   void documentedVolumeHoldsAFullStoreThatIsRewrittenAndReceivedAsASnapshot() {
+    startOnDocumentedVolumes();
     assertThat(new DiskPlan(QUOTA_BYTES, VOLUME_BYTES).advisedVolumeBytes())
         .isEqualTo(VOLUME_BYTES);
     Machine leader = machines.get(0);
@@ -156,6 +164,17 @@ final class DiskSpaceTest {
       assertThat(machine.peakBytes).hasValueLessThan(VOLUME_BYTES);
       cluster.await(() -> bytesIn(machine.member.filesDir().resolve("state")) < 20 * MIB);
     }
+  }
+
+  /** Otherwise, a deletion could wait for a new file of the log, for which only that deletion can make room. */
+  @Test
+  void reserveOfASmallVolumeHoldsNewFilesOfTheLog() {
+    start(1, 64 * MIB);
+    Machine machine = machines.get(0);
+    assertThat(machine.acceptsPut()).isTrue();
+
+    long reserveBytes = new DiskPlan(0, volumeBytes).reserveBytes();
+    assertThat(bytesIn(machine.member.filesDir().resolve("log"))).isLessThan(reserveBytes);
   }
 
   /** Fills 90 % of the quota with values that can't be compressed. */
