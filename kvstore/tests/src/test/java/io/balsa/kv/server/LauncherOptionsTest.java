@@ -75,6 +75,22 @@ final class LauncherOptionsTest {
         .contains("-Xmx2G");
   }
 
+  /** Otherwise, the memory of a past load stays resident. */
+  @Test
+  void olderJvmReturnsFreeNativeMemoryIfItHasTheOption() throws IOException {
+    install(dir);
+    Files.writeString(dir.resolve("runtime/release"), "JAVA_VERSION=\"17\"\n");
+    Path jvm = Files.createDirectories(dir.resolve("runtime/lib/server")).resolve("libjvm.so");
+    String trim = "-XX:TrimNativeHeapInterval=60000";
+
+    Files.writeString(jvm, "\0UseSerialGC\0");
+    assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa")))
+        .doesNotContain(trim);
+
+    Files.writeString(jvm, "\0UseSerialGC\0TrimNativeHeapInterval\0");
+    assertThat(jvmArguments(Map.of("BALSA_HEAP", "2g"), dir.resolve("bin/balsa"))).contains(trim);
+  }
+
   /** The native package contains no Java. */
   @Test
   void nativeExecutableIsPreferred() throws IOException {
