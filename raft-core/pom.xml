@@ -14,10 +14,11 @@
   <name>Balsa: library</name>
   <description>The modules of the Raft library.</description>
 
-  <!-- Dependencies point one way: core ◄ testkit, recipes ◄ spring-boot. -->
+  <!-- Dependencies point one way: core ◄ archive, and core ◄ recipes ◄ testkit, spring-boot. -->
   <modules>
     <module>bom</module>
     <module>core</module>
+    <module>archive</module>
     <module>recipes</module>
     <module>testkit</module>
     <module>spring-boot</module>

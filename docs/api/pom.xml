@@ -22,6 +22,10 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-archive</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-recipes</artifactId>
     </dependency>
     <dependency>
@@ -80,6 +84,9 @@
                     <exclude>io/balsa/raft/file/log/</exclude>
                     <exclude>io/balsa/raft/protocol/</exclude>
                   </excludes>
+                </resource>
+                <resource>
+                  <directory>../../raft-core/archive/src/main/java</directory>
                 </resource>
                 <resource>
                   <directory>../../raft-core/recipes/src/main/java</directory>

@@ -29,7 +29,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-recipes</artifactId>
+      <artifactId>balsa-raft-archive</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

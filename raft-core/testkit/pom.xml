@@ -25,6 +25,11 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-archive</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-recipes</artifactId>
     </dependency>
     <!-- The contract tests are JUnit classes to extend, so both libraries are part of the kit and not only of its tests. -->

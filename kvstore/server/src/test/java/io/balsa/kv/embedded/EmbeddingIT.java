@@ -56,7 +56,8 @@ final class EmbeddingIT {
   void librariesOfTheProgramsAreAbsent() throws Exception {
     assertThat(jars())
         .map(jar -> jar.getFileName().toString())
-        .noneMatch(name -> name.matches("(logback|picocli|opentelemetry|snakeyaml|aws|junit).*"));
+        .noneMatch(name -> name.matches("(logback|picocli|opentelemetry|snakeyaml|aws|junit).*"))
+        .noneMatch(name -> name.startsWith("balsa-raft-recipes"));
   }
 
   @Test

@@ -13,6 +13,7 @@ final class Sources {
   private static final List<String> ROOTS =
       List.of(
           "raft-core/core/src/main/java/io/balsa/raft",
+          "raft-core/archive/src/main/java/io/balsa/raft",
           "raft-core/recipes/src/main/java/io/balsa/raft",
           "raft-core/testkit/src/main/java/io/balsa/raft",
           "kvstore/api/src/main/java/io/balsa/kv",
