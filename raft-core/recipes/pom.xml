@@ -12,10 +12,12 @@
 
   <artifactId>balsa-raft-recipes</artifactId>
   <name>Balsa: Raft recipes</name>
-  <description>Replicated objects, maps, counters and locks, tasks that run only on the leader, and continuous archives.</description>
+  <description>Replicated objects, maps, counters and locks, tasks that run only on the leader, and remote clients.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>
+    <!-- Code of this protoc runs on protobuf 3.25, which gRPC brings, and from 4.28 on (decision 23). -->
+    <protoc.version>3.25.1</protoc.version>
   </properties>
 
   <dependencies>
@@ -26,6 +28,10 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.google.protobuf</groupId>
+      <artifactId>protobuf-java</artifactId>
     </dependency>
     <!-- Only for applications that use RaftMeters, which choose the version themselves. -->
     <dependency>
@@ -38,6 +44,54 @@
 
   <build>
     <plugins>
+      <plugin>
+        <groupId>org.xolstice.maven.plugins</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>compile</goal>
+              <goal>test-compile</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!--
+        Classes that are compiled against protobuf 4 don't link with 3.25. For the compiler, the old jar on the module path hides the
+        new one on the class path.
+      -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>--module-path=${project.build.directory}/oldest-protobuf/protobuf-java-${protoc.version}.jar</arg>
+                <arg>--add-modules=ALL-MODULE-PATH</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>oldest-protobuf</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifact>com.google.protobuf:protobuf-java:${protoc.version}</artifact>
+              <outputDirectory>${project.build.directory}/oldest-protobuf</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
