@@ -11,8 +11,19 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
   /** The id that precedes the first entry of every log. */
   public static final EntryId ZERO = new EntryId(0, 0);
 
+  /** The number of terms in an epoch. Elections never exhaust them. */
+  public static final long TERMS_PER_EPOCH = 1_000_000_000_000L;
+
   public EntryId {
     Invariant.check(term >= 0 && index >= 0, "entry id %d@t%d is negative", index, term);
+  }
+
+  /**
+   * Returns the epoch of the term: 0 at first, and higher after each recovery of a lost majority and each restore. If an
+   * entry has a higher epoch than its predecessor, committed entries may have been lost between them.
+   */
+  public long epoch() {
+    return term / TERMS_PER_EPOCH;
   }
 
   // Ids are compared for every entry. The methods that a record generates are slower, above all in
