@@ -25,7 +25,7 @@ final class ObjectQueries {
   static final Bytes SCHEMA = Bytes.EMPTY;
   static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
-  private record Poll(ObjectState<?> object, Runnable check) {}
+  private record Poll(String name, Runnable check) {}
 
   private final Set<Poll> polls = Collections.synchronizedSet(new LinkedHashSet<>());
 
@@ -43,6 +43,15 @@ final class ObjectQueries {
     if (operation != null) {
       operation.writeArguments(arguments, out);
     }
+    return out.toBytes();
+  }
+
+  static Bytes encode(Bytes known, Duration wait, String machine, Bytes query) {
+    ValueOutput out = new ValueOutput(Schema.EMPTY);
+    out.writeBlock(known.toByteArray());
+    out.writeUnsigned(wait.toNanos());
+    out.writeText(machine);
+    out.writeBlock(query.toByteArray());
     return out.toBytes();
   }
 
@@ -64,9 +73,12 @@ final class ObjectQueries {
     ValueInput in = new ValueInput(query);
     Bytes known = Bytes.wrap(in.readBlock());
     long waitNanos = Math.min(in.readUnsigned(), WAIT_MAX.toNanos());
-    ObjectState<?> object = machine.object(in.readText());
-    Supplier<Bytes> read = decode(machine, object, in);
-    Poll poll = new Poll(object, () -> check(read, known, answer));
+    String name = in.readText();
+    Supplier<Bytes> read = decode(machine, name, in);
+    if (waitNanos == 0) {
+      return answer.complete(read.get());
+    }
+    Poll poll = new Poll(name, () -> check(read, known, answer));
     poll.check().run();
     if (!answer.isDone()) {
       polls.add(poll);
@@ -81,8 +93,12 @@ final class ObjectQueries {
     return answer.isDone();
   }
 
-  private static Supplier<Bytes> decode(
-      ObjectsMachine machine, ObjectState<?> object, ValueInput in) {
+  private static Supplier<Bytes> decode(ObjectsMachine machine, String name, ValueInput in) {
+    if (machine.hosts(name)) {
+      Bytes query = Bytes.wrap(in.readBlock());
+      return () -> machine.query(name, query);
+    }
+    ObjectState<?> object = machine.object(name);
     String signature = in.readText();
     if (signature.isEmpty()) {
       return () -> Bytes.ofLong(object.changes());
@@ -104,9 +120,9 @@ final class ObjectQueries {
   }
 
   /** Called on the apply thread. */
-  void onChange(ObjectState<?> object) {
+  void onChange(String name) {
     for (Poll poll : List.copyOf(polls)) {
-      if (poll.object() == object) {
+      if (poll.name().equals(name)) {
         poll.check().run();
       }
     }

@@ -1,6 +1,7 @@
 package io.balsa.raft.recipes;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.recipes.format.Schema;
@@ -10,6 +11,8 @@ import io.balsa.raft.recipes.format.ValueOutput;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -24,16 +27,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the commands of all replicated objects. The result of a command is an encoded {@link Reply}. */
-final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
+final class ObjectsMachine implements StateMachine.Timed<Bytes>, SessionListener {
   /*
    *   call:         0 | term or 0 | session | object | command | arguments
    *   declaration:  1 | session | node | whether it is the leader | members | schema
+   *   command:      2 | state machine | command
    *
    *   snapshot:     schema table and session owners | number of objects | for each: name | changes | state
    */
   private static final int CALL = 0;
   private static final int DECLARATION = 1;
+  private static final int COMMAND = 2;
 
+  private final SortedMap<String, StateMachine<Bytes>> machines;
+  private final SortedSet<String> changed = new TreeSet<>();
   private final SortedMap<String, ObjectState<?>> objects;
   private final SchemaTable schemas;
   private final SessionOwners sessions = new SessionOwners();
@@ -42,7 +49,11 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   /** The thread that runs a method of an object; null between the methods. */
   private volatile @Nullable Thread running;
 
-  ObjectsMachine(SortedMap<String, ObjectState<?>> objects, Schema own) {
+  ObjectsMachine(
+      SortedMap<String, ObjectState<?>> objects,
+      SortedMap<String, StateMachine<Bytes>> machines,
+      Schema own) {
+    this.machines = machines;
     this.objects = objects;
     this.schemas = new SchemaTable(own);
   }
@@ -67,6 +78,44 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
     out.writeText(operation.name());
     operation.writeArguments(arguments, out);
     return out.toBytes();
+  }
+
+  static Bytes encodeCommand(String machine, Bytes command) {
+    ValueOutput out = new ValueOutput(Schema.EMPTY);
+    out.writeByte(COMMAND);
+    out.writeText(machine);
+    out.writeBlock(command.toByteArray());
+    return out.toBytes();
+  }
+
+  boolean hosts(String machine) {
+    return machines.containsKey(machine);
+  }
+
+  private StateMachine<Bytes> machine(String name) {
+    StateMachine<Bytes> machine = machines.get(name);
+    if (machine == null) {
+      throw new IllegalArgumentException("this member has no object " + name);
+    }
+    return machine;
+  }
+
+  Bytes query(String machine, Bytes query) {
+    return machine(machine).query(query);
+  }
+
+  /** Answers the long polls of the state machines that may have changed. */
+  void publishChanges() {
+    changed.forEach(queries::onChange);
+    changed.clear();
+  }
+
+  @Override
+  public void validate(Bytes command) {
+    ValueInput in = new ValueInput(command);
+    if (in.readByte() == COMMAND) {
+      machine(in.readText()).validate(Bytes.wrap(in.readBlock()));
+    }
   }
 
   /** Encodes a value of a map, so that all nodes can read it. Thread-safe. */
@@ -123,20 +172,29 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   }
 
   @Override
-  public Bytes apply(EntryId id, Bytes command) {
+  public Bytes apply(Entry entry) {
     running = Thread.currentThread();
     try {
-      return applyCommand(id, command);
+      return applyCommand(entry);
     } finally {
       running = null;
     }
   }
 
-  private Bytes applyCommand(EntryId id, Bytes command) {
-    ValueInput in = new ValueInput(command);
+  private Bytes applyCommand(Entry entry) {
+    ValueInput in = new ValueInput(entry.payload());
     int kind = decode(in::readByte);
     if (kind == CALL) {
-      return call(id, in);
+      return call(entry.id(), in);
+    }
+    if (kind == COMMAND) {
+      String name = decode(in::readText);
+      Bytes command = Bytes.wrap(decode(in::readBlock));
+      StateMachine<Bytes> machine = machine(name);
+      changed.add(name);
+      return machine instanceof Timed<Bytes> timed
+          ? timed.apply(entry.withPayload(command))
+          : machine.apply(entry.id(), command);
     }
     if (kind == DECLARATION) {
       declare(in);
@@ -216,7 +274,12 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   public String describeCommand(Bytes command) {
     try {
       ValueInput in = new ValueInput(command);
-      if (in.readByte() == DECLARATION) {
+      int kind = in.readByte();
+      if (kind == COMMAND) {
+        String name = in.readText();
+        return name + "." + machine(name).describeCommand(Bytes.wrap(in.readBlock()));
+      }
+      if (kind == DECLARATION) {
         in.readUnsigned(); // the session
         return "the version of the application on " + in.readText();
       }
@@ -239,7 +302,11 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   @Override
   public String describeResult(Bytes command, Bytes result) {
     ValueInput in = new ValueInput(command);
-    if (in.readByte() == DECLARATION) {
+    int kind = in.readByte();
+    if (kind == COMMAND) {
+      return machine(in.readText()).describeResult(Bytes.wrap(in.readBlock()), result);
+    }
+    if (kind == DECLARATION) {
       return "";
     }
     in.readUnsigned(); // the term
@@ -257,6 +324,13 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
   @Override
   public void onSessionEnded(long session) {
     sessions.remove(session);
+    machines.forEach(
+        (name, machine) -> {
+          if (machine instanceof SessionListener listener) {
+            listener.onSessionEnded(session);
+            changed.add(name);
+          }
+        });
     for (ObjectState<?> object : objects.values()) {
       if (object.object() instanceof SessionListener listener
           && schemas.active().defines("state " + object.name())) {
@@ -280,7 +354,16 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
             states.put(name, object.capture(schema));
           }
         });
+    SortedMap<String, Snapshot> captured = new TreeMap<>();
+    machines.forEach((name, machine) -> captured.put(name, machine.capture()));
     return sink -> {
+      sink.writeInt(captured.size());
+      for (Map.Entry<String, Snapshot> state : captured.entrySet()) {
+        ByteArrayOutputStream block = new ByteArrayOutputStream();
+        state.getValue().writeTo(new DataOutputStream(block));
+        sink.writeUTF(state.getKey());
+        writeBlock(sink, Bytes.wrap(block.toByteArray()));
+      }
       writeBlock(sink, table.toBytes());
       sink.writeInt(states.size());
       for (Map.Entry<String, Supplier<Bytes>> state : states.entrySet()) {
@@ -297,6 +380,12 @@ final class ObjectsMachine implements StateMachine<Bytes>, SessionListener {
 
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    for (int i = snapshot.readInt(); i > 0; i--) {
+      String name = snapshot.readUTF();
+      byte[] block = readBlock(snapshot).toByteArray();
+      machine(name).restore(meta, new DataInputStream(new ByteArrayInputStream(block)));
+      changed.add(name);
+    }
     ValueInput table = new ValueInput(readBlock(snapshot));
     schemas.readFrom(table);
     sessions.readFrom(table);

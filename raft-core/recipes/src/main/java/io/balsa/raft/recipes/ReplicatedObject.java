@@ -348,7 +348,7 @@ public final class ReplicatedObject<T> {
   /** Called on the apply thread after a batch of commands. */
   void publishChanges() {
     if (state.takeChanged()) {
-      owner.machine().queries().onChange(state);
+      owner.machine().queries().onChange(state.name());
       onChange();
     }
   }

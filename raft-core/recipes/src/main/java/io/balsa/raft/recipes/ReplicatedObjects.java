@@ -68,6 +68,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   private final Shapes shapes;
 
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
+  private final SortedMap<String, StateMachine<Bytes>> hosted = new TreeMap<>();
   private final List<ReplicatedLocks> locks = new ArrayList<>();
 
   /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
@@ -110,6 +111,17 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
             new ChangeListeners(task -> connection().listenerLane().execute(task), caughtUp));
     objects.add(added);
     return added;
+  }
+
+  /** Adds a state machine, which may be {@link StateMachine.Timed} and a {@link SessionListener}. */
+  Channel addMachine(String name, StateMachine<Bytes> machine) {
+    if (machines != null) {
+      throw new IllegalStateException("objects must be added before the node starts");
+    }
+    if (hosted.putIfAbsent(name, machine) != null) {
+      throw new InvalidConfigException("there already is an object with the name " + name);
+    }
+    return new ObjectChannel(this, name);
   }
 
   /** Adds a map. Keys and values can have any type of the format; see {@link ValueFormat}. */
@@ -303,7 +315,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     if (current == null) {
       SortedMap<String, ObjectState<?>> states = new TreeMap<>();
       objects.forEach(object -> states.put(object.state().name(), object.state()));
-      ObjectsMachine created = new ObjectsMachine(states, shapes.schema());
+      ObjectsMachine created = new ObjectsMachine(states, hosted, shapes.schema());
       current = new Machines(created, new SessionStateMachine<>(created, ENCODED));
       machines = current;
     }
@@ -318,6 +330,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   @Override
   public SessionResult<Bytes> apply(EntryId id, Bytes command) {
     SessionResult<Bytes> result = machines().sessions().apply(id, command);
+    machine().publishChanges();
     objects.forEach(ReplicatedObject::publishChanges);
     return result;
   }
@@ -326,6 +339,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   public void applyAll(
       List<Entry> commands, EntryId through, Results<SessionResult<Bytes>> results) {
     machines().sessions().applyAll(commands, through, results);
+    machine().publishChanges();
     objects.forEach(ReplicatedObject::publishChanges);
   }
 
@@ -337,6 +351,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   @Override
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     machines().sessions().restore(meta, snapshot);
+    machine().publishChanges();
     objects.forEach(ReplicatedObject::publishChanges);
   }
 

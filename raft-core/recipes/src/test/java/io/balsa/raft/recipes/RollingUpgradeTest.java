@@ -8,6 +8,7 @@ import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
@@ -112,7 +113,9 @@ final class RollingUpgradeTest {
       Shapes shapes = new Shapes(ValueFormat.STANDARD);
       this.type = type;
       this.object = new ObjectState<>("notes", type, type.cast(state), shapes);
-      this.machine = new ObjectsMachine(new TreeMap<>(Map.of("notes", object)), shapes.schema());
+      this.machine =
+          new ObjectsMachine(
+              new TreeMap<>(Map.of("notes", object)), new TreeMap<>(), shapes.schema());
     }
 
     Bytes call(String method, @Nullable Object... arguments) throws NoSuchMethodException {
@@ -150,7 +153,7 @@ final class RollingUpgradeTest {
 
   private static Object result(Replica<?> replica, EntryId id, Bytes command) {
     try {
-      Bytes reply = replica.machine.apply(id, command);
+      Bytes reply = replica.machine.apply(Entry.command(id, command));
       return reply.isEmpty() ? "declared" : new ValueInput(reply.slice(1)).readLong();
     } catch (CommandRefusedException e) {
       return e.reason();
