@@ -1,7 +1,6 @@
 package io.balsa.raft;
 
 import io.balsa.raft.driver.StoredGroups;
-import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -11,6 +10,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import java.util.List;
@@ -22,21 +22,17 @@ import java.util.function.Function;
  * Writes to the log of a stopped group: bootstraps a group with existing state, or recovers a group that has
  * permanently lost its majority. Stateless. Use the stores on one thread, and close them before a node opens them.
  *
- * <p>These operations bypass Raft's safety guarantees. The caller must ensure that no other node of the old group can
- * ever reach this node again, for example by changing the cluster id or the addresses.
+ * <p>A recovery and a restore start a new {@linkplain EntryId#epoch epoch}. Nodes with the old group's data can't affect the new
+ * group, and consider themselves removed when they reach it. Until then, a majority of them still commits, and these commands
+ * are lost. Delete their data before you add them again.
  */
 public final class OfflineLog {
-  /*
-   * Why isolation matters: suppose that node A of a three-node group becomes the only voter, and then commits entries
-   * alone. If B and C return, they are a majority of the old group and also commit entries. When A connects to B and C,
-   * committed entries of one side are overwritten.
-   */
   private OfflineLog() {}
 
   /**
    * Bootstraps a group with existing state. Call this method with the same arguments on each member. The first election
    * then needs only a majority of the voters, whereas a group that is bootstrapped with {@code initialVoters} waits for
-   * all of them.
+   * all of them. The group isn't fenced: for the state of an earlier Raft group, use {@link #restore}.
    *
    * @param through the last entry that the existing state includes. The entry's term must be at least 1, and the state
    *     machine must report the entry as applied.
@@ -44,28 +40,38 @@ public final class OfflineLog {
    * @throws StorageException if the log isn't empty, or can't be written
    */
   public static void bootstrap(LogStore log, GroupId group, EntryId through, Membership initial) {
-    bootstrap(log, group, through, 0, initial);
+    SnapshotMeta base = new SnapshotMeta(through, new MembershipEntry(through, initial));
+    begin(log, group, base, through.term());
   }
 
-  /** Bootstraps a group whose state depends on {@link Entry#timeMillis}: no entry will be earlier than {@code timeMillis}. */
-  public static void bootstrap(
-      LogStore log, GroupId group, EntryId through, long timeMillis, Membership initial) {
+  /**
+   * Like {@link #bootstrap}, for a state from a backup: the group continues in a new epoch.
+   *
+   * @param base the last entry and the time of the restored state, and the new members
+   * @param epoch the latest epoch that the old group, or any group that was restored from it, is known to have had
+   * @param name distinguishes this restore from others
+   */
+  public static void restore(
+      LogStore log, GroupId group, SnapshotMeta base, long epoch, String name) {
+    begin(log, group, base, Epochs.firstTermAfter(Math.max(epoch, base.last().epoch()), name));
+  }
+
+  private static void begin(LogStore log, GroupId group, SnapshotMeta base, long term) {
+    EntryId through = base.last();
     if (through.term() < 1 || through.index() < 1) {
       throw new IllegalArgumentException(
           "the last entry must have a term and an index of at least 1, but is " + through);
     }
-    MembershipEntry membership = new MembershipEntry(through, initial);
     if (!log.open(group).isEmpty()) {
       throw new StorageException(group + ": the log isn't empty. Nothing was written");
     }
-    HardState hardState = new HardState(through.term(), Optional.empty());
-    SnapshotMeta base = new SnapshotMeta(through, membership, timeMillis);
+    HardState hardState = new HardState(term, Optional.empty());
     log.persist(
         List.of(new PersistBatch(group, 1, Optional.of(hardState), Optional.of(base), List.of())));
   }
 
   /**
-   * Makes this node the only voter of its group. The node becomes the leader as soon as it starts.
+   * Makes this node the only voter of its group, in a new epoch. The node becomes the leader as soon as it starts.
    *
    * <p>The node keeps all entries in its log, because it can't tell which of them were committed. Entries that this
    * node never received are lost, even if they were committed.
@@ -73,7 +79,7 @@ public final class OfflineLog {
    * @param lastApplied the last entry that a durable state machine has applied; empty for an in-memory state machine
    * @param data computes the application data of the new membership from the old membership
    * @return the new membership
-   * @throws StorageException if the log is empty, doesn't match the state, or can't be written
+   * @throws StorageException if this node is a witness, or if the log is empty, doesn't match the state, or can't be written
    */
   public static MembershipEntry makeOnlyVoter(
       LogStore log,
@@ -83,7 +89,6 @@ public final class OfflineLog {
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
     Consumer<PersistBatch> writer = batch -> log.persist(List.of(batch));
-    return StoredGroups.makeOnlyVoter(
-        log, writer, snapshots, group, self, lastApplied, data, term -> term + 1);
+    return StoredGroups.makeOnlyVoter(log, writer, snapshots, group, self, lastApplied, data);
   }
 }

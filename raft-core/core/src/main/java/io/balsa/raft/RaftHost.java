@@ -122,8 +122,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Like {@link OfflineLog#makeOnlyVoter}, for a closed group while the other groups continue. Blocks. The other replicas can't
-   * affect the recovered group, and must be deleted before they join it. Until they reach it, a majority of them still commits.
+   * Like {@link OfflineLog#makeOnlyVoter}, for a closed group while the other groups continue. Blocks.
    *
    * @throws IllegalArgumentException if the group is open
    */

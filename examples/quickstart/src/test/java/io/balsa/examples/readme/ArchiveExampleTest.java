@@ -37,15 +37,15 @@ class ArchiveExampleTest {
     return Archiver.start(node, counter, archive, timeline);
   }
 
-  /** Creates a node's data directory. The moment is LogPoint.LATEST, ofTime or ofIndex. */
-  static LogPoint restore(Path shared, LogPoint moment, List<NodeId> voters, Path data)
+  /** Creates a node's directory for the new timeline id. The moment is LogPoint.LATEST, ofTime or ofIndex. */
+  static LogPoint restore(Path shared, LogPoint moment, String id, List<NodeId> voters, Path data)
       throws IOException {
     TimelineReader reader =
         new Archive(ObjectStore.directory(shared), Optional.empty()).readAt(moment.timeMillis());
     try (var log = FileLogStore.at(data.resolve("log"));
         var snapshots = FileSnapshotStore.at(data.resolve("snapshots"))) {
       return reader.restoreNode(
-          new Counter(), moment, log, snapshots, GroupId.DEFAULT, Membership.ofVoters(voters));
+          new Counter(), moment, id, log, snapshots, GroupId.DEFAULT, Membership.ofVoters(voters));
     }
   }
 
@@ -57,7 +57,7 @@ class ArchiveExampleTest {
     Timeline first = Timeline.first("counter-1");
     assertThat(addFive(dir.resolve("lost"), shared, first)).isEqualTo(5);
 
-    LogPoint last = restore(shared, LogPoint.LATEST, List.of(N1), dir.resolve("new"));
+    LogPoint last = restore(shared, LogPoint.LATEST, "counter-2", List.of(N1), dir.resolve("new"));
     assertThat(addFive(dir.resolve("new"), shared, first.branch("counter-2", last.index())))
         .isEqualTo(10);
   }

@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
           + " and the exit code is 1. Values aren't shown, only their sizes."
     })
 final class LogDumpCommand implements Callable<Integer> {
-  private static final String LINE = "%-10s %-8s %-11s %-9s %s%n";
+  private static final String LINE = "%-10s %-13s %-11s %-9s %s%n";
 
   @Parameters(paramLabel = "DIR", description = "Data directory of a stopped member, or its log.")
   private Path dir = Path.of("");

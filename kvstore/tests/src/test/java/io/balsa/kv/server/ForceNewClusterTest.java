@@ -9,6 +9,7 @@ import io.balsa.kv.proto.Member;
 import io.balsa.kv.server.directory.MemberIdentity;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
+import io.balsa.raft.model.EntryId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -95,6 +96,7 @@ final class ForceNewClusterTest {
       assertThat(member.get(key)).isEqualTo("written");
       var list = member.memberList(true);
       assertThat(list.getMembersList()).extracting(Member::getName).containsExactly("m0");
+      assertThat(new EntryId(list.getHeader().getRaftTerm(), 0).epoch()).isOne();
       return list.getHeader().getClusterId();
     }
   }

@@ -1,6 +1,7 @@
 package io.balsa.raft.archive;
 
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -106,6 +107,31 @@ public final class Archive {
       }
     }
     return read(chosen.timeline().id());
+  }
+
+  /**
+   * Returns the latest epoch of all timelines. Refuses a new timeline that exists, because its own epoch would count, and the
+   * node would depose the members that were restored earlier.
+   */
+  long latestEpochBefore(String newTimeline) throws IOException {
+    ObjectNames.checkId(newTimeline);
+    SortedSet<String> ids = timelineIds();
+    if (ids.contains(newTimeline)) {
+      throw new IOException(
+          "the timeline %s already exists. Add an empty node to its group, or restore all members with a new id"
+              .formatted(newTimeline));
+    }
+    long latest = 0;
+    int damaged = 0;
+    for (String id : ids) {
+      try {
+        TimelineHead head = read(id).head();
+        latest = Math.max(latest, new EntryId(head.endTerm(), head.end().index()).epoch());
+      } catch (ArchiveException e) {
+        damaged++; // This timeline may have started another epoch.
+      }
+    }
+    return latest + damaged;
   }
 
   /** Checks that a timeline may be written here, with this key. Returns its head, unless that is missing or damaged. */

@@ -179,12 +179,18 @@ public final class TimelineReader {
   }
 
   /**
-   * Like {@link #restore}, and also prepares a node's empty stores to start a new group with this state. Restore all
-   * members to the same entry, and archive the new group in a new {@link Timeline}. See {@link OfflineLog} for the rules.
+   * Like {@link #restore}, and also prepares a node's empty stores to start a new group with this state, in a later
+   * {@linkplain EntryId#epoch epoch} than all timelines of the archive. Restore all members to the same entry before you start
+   * any. See {@link OfflineLog} for the old nodes.
+   *
+   * @param machine a new state machine of the archived node's kind, with the same wrappers such as sessions
+   * @param newTimeline the id of the {@linkplain Timeline#branch timeline} in which the new group will be archived
+   * @throws IOException also if the archive already contains the new timeline. Nothing is then written
    */
   public LogPoint restoreNode(
       StateMachine<?> machine,
       LogPoint limit,
+      String newTimeline,
       LogStore log,
       SnapshotStore snapshots,
       GroupId group,
@@ -195,19 +201,20 @@ public final class TimelineReader {
       throw new IOException(
           group + ": the log or the state isn't empty. Restore into a new directory");
     }
+    long epoch = archive.latestEpochBefore(newTimeline);
     Position last = restoreSnapshot(machine, limit).replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());
-    long time = last.point().timeMillis();
+    SnapshotMeta meta =
+        new SnapshotMeta(id, new MembershipEntry(id, members), last.point().timeMillis());
     // A durable state that records only commands can end before the last entry.
     if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
-      SnapshotMeta meta = new SnapshotMeta(id, new MembershipEntry(id, members), time);
       try (Snapshot state = machine.capture();
           SnapshotStore.Writer writer = snapshots.create(group, meta)) {
         PartOutput.split(state, 1 << 16, writer::write);
         writer.commit();
       }
     }
-    OfflineLog.bootstrap(log, group, id, time, members);
+    OfflineLog.restore(log, group, meta, epoch, newTimeline);
     return last.point();
   }
 

@@ -22,7 +22,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongUnaryOperator;
 
 /**
  * Lists, deletes and recovers the replicas in a host's stores. Any thread may list them; the host serializes all other calls.
@@ -96,8 +95,7 @@ public final class StoredGroups {
         group,
         host.self(),
         lastApplied,
-        Membership::data,
-        Epochs::next);
+        Membership::data);
   }
 
   /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. The writer blocks until its batch is durable. */
@@ -108,8 +106,7 @@ public final class StoredGroups {
       GroupId group,
       NodeId self,
       Optional<EntryId> lastApplied,
-      Function<Membership, Membership.Data> data,
-      LongUnaryOperator nextTerm) {
+      Function<Membership, Membership.Data> data) {
     RestoredState restored = log.open(group);
     if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
       throw new StorageException(
@@ -117,12 +114,16 @@ public final class StoredGroups {
     }
     GroupRecovery recovery =
         GroupRecovery.plan(group, restored, snapshots.latest(group), lastApplied, Membership.NONE);
-    recovery.write().ifPresent(writer);
     RestoredState recovered = recovery.log();
-    long term = nextTerm.applyAsLong(recovered.hardState().term());
+    Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
+    if (old.isWitness(self)) {
+      throw new StorageException(
+          group + ": a witness has no data. Recover another member. Nothing was written");
+    }
+    recovery.write().ifPresent(writer);
+    long term = Epochs.firstTermAfter(Epochs.of(recovered.hardState().term()), self.value());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
-    Membership old = recovered.membershipAt(recovered.lastIndex()).membership();
     Membership soleVoter =
         Membership.ofVoters(List.of(self))
             .withEndpoints(old.endpoints())

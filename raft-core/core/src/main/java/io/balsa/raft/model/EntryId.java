@@ -11,7 +11,7 @@ public record EntryId(long term, long index) implements Comparable<EntryId> {
   /** The id that precedes the first entry of every log. */
   public static final EntryId ZERO = new EntryId(0, 0);
 
-  /** The number of terms in an epoch. Elections never exhaust them. */
+  /** The number of terms in an {@linkplain #epoch epoch}. */
   public static final long TERMS_PER_EPOCH = 1_000_000_000_000L;
 
   public EntryId {

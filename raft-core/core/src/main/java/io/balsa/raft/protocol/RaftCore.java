@@ -276,11 +276,17 @@ public final class RaftCore {
     if (state.term() == 0 && state.membership().isVoter(from)) {
       state.initialContacts.onContact(from, state.now);
     }
+    boolean isTermBinding = !(message instanceof PreVoteRequest);
+    if (isTermBinding
+        && !blankDiskGuard.isPending()
+        && Epochs.areRivals(message.term(), state.term())) {
+      return; // The sender's history comes from a separate recovery.
+    }
     detectRemoval(message);
     if (blankDiskGuard.isPending() && !blankDiskGuard.admits(from, message)) {
       return;
     }
-    if (message.term() >= Epochs.next(state.term()) && !(message instanceof PreVoteRequest)) {
+    if (isTermBinding && Epochs.of(message.term()) > Epochs.of(state.term())) {
       // The group was recovered without this node.
       electionRules.becomeLeaderless();
       state.removal.onExcluded(new EntryId(message.term(), Long.MAX_VALUE), false);
@@ -294,6 +300,9 @@ public final class RaftCore {
 
   /** Handles what the message says about this node's membership. A node with a blank disk may be new, not removed. */
   private void detectRemoval(Message message) {
+    if (Epochs.of(message.term()) < Epochs.of(state.term())) {
+      return; // The sender's memberships may belong to the lost history.
+    }
     if (message instanceof PreVoteResponse response && !blankDiskGuard.isPending()) {
       boolean hasLeader = state.role.leader().isPresent();
       response.excludedBy().ifPresent(id -> state.removal.onExcluded(id, hasLeader));

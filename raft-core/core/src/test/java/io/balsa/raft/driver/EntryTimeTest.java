@@ -13,6 +13,7 @@ import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.SnapshotMeta;
@@ -47,7 +48,8 @@ final class EntryTimeTest {
 
   @Test
   void timeContinuesFromTheBaseOfAnEmptyLog() {
-    OfflineLog.bootstrap(log, GROUP, BASE, TOMORROW, ALONE);
+    SnapshotMeta base = new SnapshotMeta(BASE, new MembershipEntry(BASE, ALONE), TOMORROW);
+    OfflineLog.restore(log, GROUP, base, 0, "restored");
 
     assertThat(timeOfNextCommand()).isEqualTo(TOMORROW);
   }

@@ -64,10 +64,11 @@ final class OfflineLogTest {
 
     MembershipEntry alone =
         OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data);
-    assertThat(alone.id()).isEqualTo(new EntryId(5, 5));
+    assertThat(alone.id().index()).isEqualTo(5);
+    assertThat(alone.id().epoch()).isOne();
     MemoryLogStore disk = log.reopen();
     RestoredState rewritten = disk.open(GROUP);
-    assertThat(rewritten.hardState()).isEqualTo(new HardState(5, Optional.of(A)));
+    assertThat(rewritten.hardState()).isEqualTo(new HardState(alone.id().term(), Optional.of(A)));
     assertThat(rewritten.memberships()).endsWith(alone);
 
     ListMachine machine = new ListMachine();
@@ -96,7 +97,7 @@ final class OfflineLogTest {
     }
     MembershipEntry alone =
         OfflineLog.makeOnlyVoter(log, snapshots, GROUP, A, Optional.empty(), Membership::data);
-    assertThat(alone.id()).isEqualTo(new EntryId(3, 8));
+    assertThat(alone.id().index()).isEqualTo(8);
     ListMachine machine = new ListMachine();
     try (RaftNode<String> node = start(machine, log.reopen(), snapshots.reopen())) {
       assertThat(node.awaitLeader(TIMEOUT)).isEqualTo(A);
@@ -123,6 +124,20 @@ final class OfflineLogTest {
                     log, snapshots, GROUP, A, Optional.of(new EntryId(1, 2)), Membership::data))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("the log has lost entries");
+    assertThat(log.reopen().open(GROUP).lastIndex()).isEqualTo(1);
+  }
+
+  @Test
+  void witnessIsNotRecovered() {
+    write(
+        new HardState(1, Optional.empty()),
+        SnapshotMeta.initial(ABC.withWitnesses(List.of(A))),
+        Entry.noop(new EntryId(1, 1)));
+    assertThatThrownBy(
+            () ->
+                OfflineLog.makeOnlyVoter(
+                    log, snapshots, GROUP, A, Optional.empty(), Membership::data))
+        .hasMessageContaining("a witness has no data");
     assertThat(log.reopen().open(GROUP).lastIndex()).isEqualTo(1);
   }
 

@@ -3,7 +3,11 @@ package io.balsa.raft.testkit.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
+import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.archive.ArchiveException;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchivedObject;
@@ -95,7 +99,7 @@ final class RestoreTest {
             archive
                 .readLatest()
                 .restoreNode(
-                    machine, LogPoint.ofIndex(index), log, snapshots, GroupId.DEFAULT, members);
+                    machine, LogPoint.ofIndex(index), "t2", log, snapshots, GroupId.DEFAULT, members);
       }
       try (RaftHost host =
           RaftHost.builder(id)
@@ -115,12 +119,67 @@ final class RestoreTest {
                       .restoreNode(
                           machine,
                           LogPoint.LATEST,
+                          "t2",
                           new MemoryLogStore(),
                           new MemorySnapshotStore(),
                           GroupId.DEFAULT,
                           members))
           .hasMessageContaining("isn't empty");
     }
+  }
+
+  /** Restores a group of one node from the first timeline, and starts it. */
+  private <R> RaftNode<R> restore(StateMachine<R> machine, LogPoint moment, String timeline)
+      throws IOException {
+    NodeId id = NodeId.of(timeline);
+    Membership members = Membership.ofVoters(List.of(id));
+    var log = new MemoryLogStore();
+    var snapshots = new MemorySnapshotStore();
+    var unused =
+        archive
+            .read("t1")
+            .restoreNode(machine, moment, timeline, log, snapshots, GroupId.DEFAULT, members);
+    RaftNode<R> node =
+        RaftHost.builder(id)
+            .runtime(runtime)
+            .transport(group.network.transport(id))
+            .logStore(log.reopen())
+            .snapshotStore(snapshots.reopen())
+            .start()
+            .openGroup(GroupId.DEFAULT, machine, members);
+    runtime.advance(Duration.ofSeconds(3));
+    return node;
+  }
+
+  /** Restores and archives a new timeline, and returns the epoch of its first command. */
+  private long epochOfRestore(long index, String timeline) throws IOException {
+    var machine = new ArchivedGroup.Hash();
+    RaftNode<Long> node = restore(machine, LogPoint.ofIndex(index), timeline);
+    var outcome = (Outcome.Committed<Long>) runtime.join(node.propose(Bytes.ofLong(1)));
+    Timeline branch = Timeline.first("t1").branch(timeline, index);
+    runtime.join(Archiver.start(node, machine, archive, branch).flush());
+    return outcome.id().epoch();
+  }
+
+  @Test
+  void eachRestoreStartsALaterEpochThanAllEarlierOnes() throws IOException {
+    long index = group.write(3);
+    group.flush();
+    assertThat(epochOfRestore(index, "t2")).isEqualTo(1);
+    assertThat(epochOfRestore(index, "t3")).isEqualTo(2);
+    store.objects.replaceAll((name, body) -> name.endsWith("/t3") ? Bytes.EMPTY : body);
+    assertThatThrownBy(() -> archive.read("t3").head()).isInstanceOf(ArchiveException.class);
+    RaftNode<Long> last = restore(new ArchivedGroup.Hash(), LogPoint.ofIndex(index), "t4");
+    assertThat(runtime.join(last.queryApplied(meta -> meta.last().epoch()))).isEqualTo(3);
+  }
+
+  @Test
+  void memberIsNotRestoredIntoAGroupThatHasStarted() throws IOException {
+    long index = group.write(3);
+    group.flush();
+    assertThat(epochOfRestore(index, "t2")).isEqualTo(1);
+    assertThatThrownBy(() -> epochOfRestore(index, "t2"))
+        .hasMessageContaining("the timeline t2 already exists");
   }
 
   @Test
