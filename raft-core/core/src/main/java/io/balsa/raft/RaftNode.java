@@ -14,6 +14,7 @@ import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -151,6 +153,15 @@ public final class RaftNode<R> implements AutoCloseable {
   /** Like a {@link ReadMode#LOCAL} query, which also receives the last entry and the membership of the state. */
   public <T> CompletableFuture<T> queryApplied(Function<SnapshotMeta, T> query) {
     return driver.readApplied(readIndex -> query.apply(driver.appliedMeta()));
+  }
+
+  /**
+   * Like {@link #queryApplied}, and also {@linkplain StateMachine#capture captures} the whole state, for example for a backup.
+   * The receiver runs on the apply thread, so it should only pass the snapshot on. If it is called, it must ensure that the
+   * snapshot is closed, even if the future fails.
+   */
+  public <T> CompletableFuture<T> capture(BiFunction<SnapshotMeta, Snapshot, T> receiver) {
+    return queryApplied(meta -> receiver.apply(meta, stateMachine.capture()));
   }
 
   /**

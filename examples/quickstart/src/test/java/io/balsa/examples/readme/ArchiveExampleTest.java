@@ -32,9 +32,9 @@ class ArchiveExampleTest {
 
   // example:archive
   /** Call this on each node, with the same directory and timeline, such as Timeline.first("counter-1"). */
-  static Archiver archive(RaftNode<Long> node, Counter counter, Path shared, Timeline timeline) {
+  static Archiver archive(RaftNode<?> node, Path shared, Timeline timeline) {
     Archive archive = new Archive(ObjectStore.directory(shared), Optional.empty());
-    return Archiver.start(node, counter, archive, timeline);
+    return Archiver.start(node, archive, timeline);
   }
 
   /** Creates a node's directory for the new timeline id. The moment is LogPoint.LATEST, ofTime or ofIndex. */
@@ -71,7 +71,7 @@ class ArchiveExampleTest {
                 .logStore(FileLogStore.at(data.resolve("log")))
                 .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))
                 .start();
-        Archiver archiver = archive(node, counter, shared, timeline)) {
+        Archiver archiver = archive(node, shared, timeline)) {
       node.awaitLeader(Duration.ofSeconds(30));
       archiver.flush().join();
       EmbeddingExample.add(node, 5);

@@ -53,7 +53,6 @@ public final class BackupFeature implements Feature {
     archiver =
         Archiver.start(
             member.node(),
-            member.state(),
             archive,
             config.archiver(),
             this::timeline,

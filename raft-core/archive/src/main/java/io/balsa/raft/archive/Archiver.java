@@ -4,7 +4,6 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.spi.StateMachine;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -30,7 +29,6 @@ public final class Archiver implements AutoCloseable {
   private static final int UPLOADS_PER_HANDOVER = 5;
 
   final RaftNode<?> node;
-  final StateMachine<?> machine;
   final Archive archive;
   final ArchiverConfig config;
   final Supplier<Bytes> checkpoint;
@@ -71,13 +69,11 @@ public final class Archiver implements AutoCloseable {
 
   private Archiver(
       RaftNode<?> node,
-      StateMachine<?> machine,
       Archive archive,
       ArchiverConfig config,
       Supplier<Optional<Timeline>> timeline,
       Supplier<Bytes> checkpoint) {
     this.node = node;
-    this.machine = machine;
     this.archive = archive;
     this.config = config;
     this.timeline = timeline;
@@ -87,16 +83,10 @@ public final class Archiver implements AutoCloseable {
     this.listener = status -> lane.execute(this::supervise);
   }
 
-  /** Starts an archiver with the default settings. {@code machine} is the node's state machine. */
-  public static Archiver start(
-      RaftNode<?> node, StateMachine<?> machine, Archive archive, Timeline timeline) {
+  /** Starts an archiver with the default settings. */
+  public static Archiver start(RaftNode<?> node, Archive archive, Timeline timeline) {
     return start(
-        node,
-        machine,
-        archive,
-        ArchiverConfig.DEFAULT,
-        () -> Optional.of(timeline),
-        () -> Bytes.EMPTY);
+        node, archive, ArchiverConfig.DEFAULT, () -> Optional.of(timeline), () -> Bytes.EMPTY);
   }
 
   /**
@@ -107,12 +97,11 @@ public final class Archiver implements AutoCloseable {
    */
   public static Archiver start(
       RaftNode<?> node,
-      StateMachine<?> machine,
       Archive archive,
       ArchiverConfig config,
       Supplier<Optional<Timeline>> timeline,
       Supplier<Bytes> checkpoint) {
-    Archiver archiver = new Archiver(node, machine, archive, config, timeline, checkpoint);
+    Archiver archiver = new Archiver(node, archive, config, timeline, checkpoint);
     archiver.lane.repeat(config.uploadInterval().dividedBy(2), archiver::supervise);
     node.addListener(archiver.listener);
     var unused = node.stopped().whenComplete((result, failure) -> archiver.close());

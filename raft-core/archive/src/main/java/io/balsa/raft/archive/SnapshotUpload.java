@@ -30,10 +30,12 @@ final class SnapshotUpload {
   }
 
   /** Runs on the apply thread. */
-  synchronized SnapshotMeta capture(SnapshotMeta meta) {
-    if (!isReleased && !session.isStopped()) {
+  synchronized SnapshotMeta onCaptured(SnapshotMeta meta, Snapshot captured) {
+    snapshot = captured;
+    if (isReleased || session.isStopped()) {
+      release();
+    } else {
       checkpoint = session.archiver.checkpoint.get();
-      snapshot = session.archiver.machine.capture();
     }
     return meta;
   }

@@ -87,7 +87,7 @@ final class UploadSession {
   CompletableFuture<LogPoint> uploadSnapshot() {
     SnapshotUpload next = new SnapshotUpload(this);
     upload = next;
-    return node.queryApplied(next::capture)
+    return node.capture(next::onCaptured)
         .thenCompose(meta -> blocking(() -> next.upload(meta)))
         .whenComplete((point, failure) -> next.release());
   }

@@ -122,7 +122,6 @@ final class ArchivedGroup {
       Archiver archiver =
           Archiver.start(
               node,
-              machine,
               archive,
               config,
               () -> Optional.of(timeline),

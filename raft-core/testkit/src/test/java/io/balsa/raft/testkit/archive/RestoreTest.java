@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
-import io.balsa.raft.archive.Archiver;
-import io.balsa.raft.archive.ArchiveException;
-import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
+import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
@@ -24,7 +24,12 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -99,7 +104,13 @@ final class RestoreTest {
             archive
                 .readLatest()
                 .restoreNode(
-                    machine, LogPoint.ofIndex(index), "t2", log, snapshots, GroupId.DEFAULT, members);
+                    machine,
+                    LogPoint.ofIndex(index),
+                    "t2",
+                    log,
+                    snapshots,
+                    GroupId.DEFAULT,
+                    members);
       }
       try (RaftHost host =
           RaftHost.builder(id)
@@ -131,6 +142,12 @@ final class RestoreTest {
   /** Restores a group of one node from the first timeline, and starts it. */
   private <R> RaftNode<R> restore(StateMachine<R> machine, LogPoint moment, String timeline)
       throws IOException {
+    return restore(archive, machine, moment, timeline);
+  }
+
+  private <R> RaftNode<R> restore(
+      Archive archive, StateMachine<R> machine, LogPoint moment, String timeline)
+      throws IOException {
     NodeId id = NodeId.of(timeline);
     Membership members = Membership.ofVoters(List.of(id));
     var log = new MemoryLogStore();
@@ -153,11 +170,10 @@ final class RestoreTest {
 
   /** Restores and archives a new timeline, and returns the epoch of its first command. */
   private long epochOfRestore(long index, String timeline) throws IOException {
-    var machine = new ArchivedGroup.Hash();
-    RaftNode<Long> node = restore(machine, LogPoint.ofIndex(index), timeline);
+    RaftNode<Long> node = restore(new ArchivedGroup.Hash(), LogPoint.ofIndex(index), timeline);
     var outcome = (Outcome.Committed<Long>) runtime.join(node.propose(Bytes.ofLong(1)));
     Timeline branch = Timeline.first("t1").branch(timeline, index);
-    runtime.join(Archiver.start(node, machine, archive, branch).flush());
+    runtime.join(Archiver.start(node, archive, branch).flush());
     return outcome.id().epoch();
   }
 
@@ -170,7 +186,7 @@ final class RestoreTest {
     store.objects.replaceAll((name, body) -> name.endsWith("/t3") ? Bytes.EMPTY : body);
     assertThatThrownBy(() -> archive.read("t3").head()).isInstanceOf(ArchiveException.class);
     RaftNode<Long> last = restore(new ArchivedGroup.Hash(), LogPoint.ofIndex(index), "t4");
-    assertThat(runtime.join(last.queryApplied(meta -> meta.last().epoch()))).isEqualTo(3);
+    assertThat(runtime.join(last.queryApplied(SnapshotMeta::last)).epoch()).isEqualTo(3);
   }
 
   @Test
@@ -180,6 +196,38 @@ final class RestoreTest {
     assertThat(epochOfRestore(index, "t2")).isEqualTo(1);
     assertThatThrownBy(() -> epochOfRestore(index, "t2"))
         .hasMessageContaining("the timeline t2 already exists");
+  }
+
+  @Test
+  void sessionsAreRestoredWithTheirState() throws IOException {
+    NodeId id = NodeId.of("sessions");
+    var original = new ArchivedGroup.Hash();
+    RaftNode<SessionResult<Long>> node =
+        RaftHost.builder(id)
+            .runtime(runtime)
+            .transport(group.network.transport(id))
+            .logStore(new MemoryLogStore())
+            .snapshotStore(new MemorySnapshotStore())
+            .start()
+            .openGroup(
+                GroupId.DEFAULT,
+                SessionStateMachine.of(original, ResultCodec.LONG),
+                Membership.ofVoters(List.of(id)));
+    RaftSession<Long> session = runtime.join(RaftSession.open(node));
+    runtime.join(session.propose(Bytes.ofLong(1)));
+    Archive own = new Archive(new MapStore(), Optional.empty());
+    Archiver archiver = Archiver.start(node, own, Timeline.first("t1"));
+    runtime.join(archiver.flush());
+    long last = runtime.join(session.propose(Bytes.ofLong(2))); // follows the snapshot
+    runtime.join(archiver.flush());
+
+    var state = new ArchivedGroup.Hash();
+    var machine = SessionStateMachine.of(state, ResultCodec.LONG);
+    var restored = restore(own, machine, LogPoint.LATEST, "t2");
+    int sessions = runtime.join(restored.query(ReadMode.LINEARIZABLE, machine::sessions));
+    assertThat(sessions).isOne();
+    assertThat(state.value).isEqualTo(last);
+    assertThat(original.openCaptures).isZero();
   }
 
   @Test
