@@ -4,6 +4,8 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.client.wire.ClientWire.Kind;
+import io.balsa.raft.client.wire.ClientWire.Rank;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,21 +88,34 @@ public final class ClientService implements ClientHandler {
     return CompletableFuture.completedFuture(request)
         .thenCompose(decoded -> execute(client, decoded, group))
         .exceptionally(failure -> outcomeOf(request, Hosts.unwrap(failure)))
-        .thenApply(outcome -> new Response(group == null ? Response.ABSENT : group.rank(), outcome))
+        .thenApply(outcome -> new Response(group == null ? Rank.ABSENT : group.rank(), 0, outcome))
         .thenApply(Response::encode);
   }
 
   private CompletableFuture<Outcome<Bytes>> execute(
       Optional<X509Certificate> client, Request request, @Nullable Served<?> group) {
-    if (request.kind() == Request.ADMINISTER) {
-      return administration.handle(client, request.body()).thenApply(ClientService::answer);
-    } else if (request.kind() == Request.LOCATE) {
-      return CompletableFuture.completedFuture(
-          answer(Bytes.utf8(String.join("\n", transport.peerEndpoints()))));
-    }
+    return switch (request.kind()) {
+      case ADMINISTER ->
+          administration.handle(client, request.body()).thenApply(ClientService::answer);
+      case LOCATE ->
+          CompletableFuture.completedFuture(
+              answer(Bytes.utf8(String.join("\n", transport.peerEndpoints()))));
+      case SESSION_LIMITS -> inGroup(group, Served::sessionLimits);
+      case PROPOSE -> inGroup(group, served -> served.propose(request.body()));
+      case LINEARIZABLE -> inGroup(group, served -> served.query(ReadMode.LINEARIZABLE, request));
+      case LEASE -> inGroup(group, served -> served.query(ReadMode.LEASE, request));
+      case LOCAL -> inGroup(group, served -> served.queryLocally(request));
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          CompletableFuture.completedFuture(
+              new Outcome.Refused<>("this host is too old for the request; upgrade it"));
+    };
+  }
+
+  private static CompletableFuture<Outcome<Bytes>> inGroup(
+      @Nullable Served<?> group, Function<Served<?>, CompletableFuture<Outcome<Bytes>>> action) {
     return group == null
         ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
-        : group.execute(request);
+        : action.apply(group);
   }
 
   private static Outcome<Bytes> answer(Bytes body) {
@@ -107,7 +123,7 @@ public final class ClientService implements ClientHandler {
   }
 
   private static Outcome<Bytes> outcomeOf(Request request, Throwable failure) {
-    if (request.kind() == Request.PROPOSE || failure instanceof NodeStoppedException) {
+    if (request.kind() == Kind.PROPOSE || failure instanceof NodeStoppedException) {
       return new Outcome.Unknown<>();
     }
     return failure instanceof ReadFailedException read
@@ -122,25 +138,23 @@ public final class ClientService implements ClientHandler {
       SessionLimits limits,
       BiFunction<ReadMode, Bytes, CompletableFuture<Bytes>> queries) {
 
-    CompletableFuture<Outcome<Bytes>> execute(Request request) {
-      return switch (request.kind()) {
-        case Request.SESSION_LIMITS ->
-            CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits)));
-        case Request.PROPOSE ->
-            node.propose(request.body())
-                .thenApply(
-                    outcome -> Response.map(outcome, result -> SessionCodec.encode(result, codec)));
-        case Request.LINEARIZABLE -> query(ReadMode.LINEARIZABLE, request);
-        case Request.LEASE -> query(ReadMode.LEASE, request);
-        case Request.LOCAL -> {
-          boolean isBehind = node.status().appliedIndex() < request.seenIndex();
-          yield query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
-        }
-        default -> throw new IllegalArgumentException("this host is too old for the request");
-      };
+    CompletableFuture<Outcome<Bytes>> sessionLimits() {
+      return CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits)));
     }
 
-    private CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
+    CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
+      return node.propose(command)
+          .thenApply(
+              outcome ->
+                  Response.map(outcome, result -> Optional.of(SessionCodec.encode(result, codec))));
+    }
+
+    CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
+      boolean isBehind = node.status().appliedIndex() < request.seenIndex();
+      return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
+    }
+
+    CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
       return queries
           .apply(mode, request.body())
           .thenApply(
@@ -153,16 +167,16 @@ public final class ClientService implements ClientHandler {
               });
     }
 
-    byte rank() {
+    Rank rank() {
       NodeStatus status = node.status();
       if (node.stopped().isDone()
           || status.participation() == Participation.REMOVED
           || !status.membership().contains(status.self())) {
-        return Response.ABSENT;
+        return Rank.ABSENT;
       } else if (status.leader().isEmpty()) {
-        return Response.LEADERLESS;
+        return Rank.LEADERLESS;
       }
-      return status.isLeader() ? Response.LEADER : Response.FOLLOWER;
+      return status.isLeader() ? Rank.LEADER : Rank.FOLLOWER;
     }
   }
 }

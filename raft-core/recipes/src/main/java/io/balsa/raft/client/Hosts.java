@@ -1,6 +1,7 @@
 package io.balsa.raft.client;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.client.wire.ClientWire.Kind;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.spi.RaftRuntime;
@@ -59,7 +60,7 @@ final class Hosts {
 
   private CompletableFuture<Response> locate(String host, GroupId group, Duration timeout) {
     long start = runtime.nanoTime();
-    return send(host, new Request(Request.LOCATE, group, 0, Bytes.EMPTY), timeout)
+    return send(host, new Request(Kind.LOCATE, 0, group, 0, Bytes.EMPTY), timeout)
         .whenComplete(
             (response, failure) -> {
               if (failure == null) {

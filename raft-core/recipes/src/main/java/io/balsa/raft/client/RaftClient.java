@@ -1,6 +1,7 @@
 package io.balsa.raft.client;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.client.wire.ClientWire.Kind;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.runtime.ThreadRuntime;
@@ -106,7 +107,7 @@ public final class RaftClient implements AutoCloseable {
   public CompletableFuture<Bytes> administer(String endpoint, Bytes request, Duration limit) {
     dialer.checkEndpoint(endpoint);
     return hosts
-        .send(endpoint, new Request(Request.ADMINISTER, GroupId.HOST, 0, request), limit)
+        .send(endpoint, new Request(Kind.ADMINISTER, 0, GroupId.HOST, 0, request), limit)
         .thenApply(
             response -> {
               if (response.outcome() instanceof Outcome.Committed<Bytes> answer) {

@@ -2,6 +2,7 @@ package io.balsa.raft.client;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.ReadMode;
+import io.balsa.raft.client.wire.ClientWire.Kind;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
@@ -136,7 +137,7 @@ public final class RemoteGroup<R> {
         call -> {
           var unused =
               route
-                  .send(Request.SESSION_LIMITS, Bytes.EMPTY)
+                  .send(Kind.SESSION_LIMITS, Bytes.EMPTY)
                   .thenAccept(outcome -> onLimits(outcome, call));
         });
   }
@@ -165,7 +166,7 @@ public final class RemoteGroup<R> {
   /** Like {@link io.balsa.raft.RaftNode#propose}: one attempt, for a command that {@code SessionStateMachine} has encoded. */
   public CompletableFuture<Outcome<SessionResult<R>>> proposeOnce(Bytes encoded) {
     return route
-        .send(Request.PROPOSE, encoded)
+        .send(Kind.PROPOSE, encoded)
         .thenApply(outcome -> Response.map(outcome, result -> SessionCodec.decode(result, codec)));
   }
 
@@ -185,11 +186,11 @@ public final class RemoteGroup<R> {
     if (query.size() > Request.BODY_BYTES_MAX) {
       return CompletableFuture.failedFuture(new ReadFailedException(RejectReason.TOO_LARGE));
     }
-    byte kind =
+    Kind kind =
         switch (mode) {
-          case LINEARIZABLE -> Request.LINEARIZABLE;
-          case LEASE -> Request.LEASE;
-          case LOCAL -> Request.LOCAL;
+          case LINEARIZABLE -> Kind.LINEARIZABLE;
+          case LEASE -> Kind.LEASE;
+          case LOCAL -> Kind.LOCAL;
         };
     return client.calls.start(
         query.size() + Calls.OVERHEAD_BYTES,

@@ -1,39 +1,38 @@
 package io.balsa.raft.client;
 
+import io.balsa.raft.client.wire.ClientWire.Kind;
+import io.balsa.raft.client.wire.ClientWire.WireRequest;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.spi.Transport.ClientHandler;
-import java.nio.ByteBuffer;
 
 /**
  * A client's request.
  *
- * @param seenIndex the last entry whose effect the client has seen; only for {@link #LOCAL}
+ * @param cluster the cluster that the client expects; 0 if unknown
+ * @param seenIndex the last entry whose effect the client has seen; only for {@link Kind#LOCAL}
  */
-record Request(byte kind, GroupId group, long seenIndex, Bytes body) {
-  /** Asks for the endpoints of the host's peers, one per line. */
-  static final byte LOCATE = 1;
-
-  static final byte SESSION_LIMITS = 2;
-  static final byte PROPOSE = 3;
-  static final byte LINEARIZABLE = 4;
-  static final byte LEASE = 5;
-  static final byte LOCAL = 6;
-  static final byte ADMINISTER = 7;
-
-  /** Leaves room for the header of a request or a response. */
+record Request(Kind kind, long cluster, GroupId group, long seenIndex, Bytes body) {
+  /** Leaves room for the other fields of a request or a response. */
   static final int BODY_BYTES_MAX = ClientHandler.BYTES_MAX - 64;
 
-  private static final int HEADER_BYTES = 17;
-
   Bytes encode() {
-    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + body.size());
-    body.writeTo(out.put(kind).putLong(group.value()).putLong(seenIndex));
-    return Bytes.wrap(out.array());
+    return Protobuf.encode(
+        WireRequest.newBuilder()
+            .setKind(kind)
+            .setCluster(cluster)
+            .setGroup(group.value())
+            .setSeenIndex(seenIndex)
+            .setBody(Protobuf.wrap(body)));
   }
 
-  static Request decode(Bytes in) {
+  static Request decode(Bytes encoded) {
+    WireRequest wire = Protobuf.decode(WireRequest.parser(), encoded);
     return new Request(
-        in.byteAt(0), GroupId.of(in.getLong(1)), in.getLong(9), in.slice(HEADER_BYTES));
+        wire.getKind(),
+        wire.getCluster(),
+        GroupId.of(wire.getGroup()),
+        wire.getSeenIndex(),
+        Protobuf.unwrap(wire.getBody()));
   }
 }

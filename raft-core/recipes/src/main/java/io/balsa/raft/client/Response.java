@@ -1,66 +1,74 @@
 package io.balsa.raft.client;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.client.wire.ClientWire.Rank;
+import io.balsa.raft.client.wire.ClientWire.Rejection;
+import io.balsa.raft.client.wire.ClientWire.WireResponse;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RejectReason;
-import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Function;
 
 /**
  * A host's response. Each one tells the client whether to look for a better host.
  *
- * @param rank how well the host can serve the group, from {@link #ABSENT} to {@link #LEADER}
+ * @param cluster the host's cluster; 0 if unknown
  */
-record Response(byte rank, Outcome<Bytes> outcome) {
-  static final byte ABSENT = 0;
-  static final byte LEADERLESS = 1;
-  static final byte FOLLOWER = 2;
-  static final byte LEADER = 3;
-
+record Response(Rank rank, long cluster, Outcome<Bytes> outcome) {
   static <T> Outcome<T> rejected(RejectReason reason) {
     return new Outcome.Rejected<>(reason, Optional.empty());
   }
 
+  /** Converts the result of a committed command. If the mapper returns empty, the outcome is unknown. */
   @SuppressWarnings("unchecked") // Only Committed contains a result.
-  static <A, B> Outcome<B> map(Outcome<A> outcome, Function<A, B> mapper) {
-    return outcome instanceof Outcome.Committed<A> committed
-        ? new Outcome.Committed<>(committed.id(), mapper.apply(committed.result()))
-        : (Outcome<B>) outcome;
+  static <A, B> Outcome<B> map(Outcome<A> outcome, Function<A, Optional<B>> mapper) {
+    if (!(outcome instanceof Outcome.Committed<A> committed)) {
+      return (Outcome<B>) outcome;
+    }
+    Optional<B> result = mapper.apply(committed.result());
+    return result.isPresent()
+        ? new Outcome.Committed<>(committed.id(), result.get())
+        : new Outcome.Unknown<>();
   }
 
   Bytes encode() {
+    WireResponse.Builder wire = WireResponse.newBuilder().setRank(rank).setCluster(cluster);
     if (outcome instanceof Outcome.Committed<Bytes> committed) {
-      return encode('C', committed.id(), committed.result());
+      wire.setCommitted(
+          WireResponse.Committed.newBuilder()
+              .setTerm(committed.id().term())
+              .setIndex(committed.id().index())
+              .setResult(Protobuf.wrap(committed.result())));
     } else if (outcome instanceof Outcome.Refused<Bytes> refused) {
-      return encode('F', EntryId.ZERO, Bytes.utf8(refused.reason()));
+      wire.setRefused(refused.reason());
     } else if (outcome instanceof Outcome.Rejected<Bytes> rejected) {
-      return encode('J', EntryId.ZERO, Bytes.utf8(rejected.reason().name()));
+      wire.setRejected(Rejection.valueOf(rejected.reason().name()));
     }
-    return encode('U', EntryId.ZERO, Bytes.EMPTY);
+    return Protobuf.encode(wire);
   }
 
-  private Bytes encode(char kind, EntryId id, Bytes body) {
-    ByteBuffer out = ByteBuffer.allocate(2 + 2 * Long.BYTES + body.size());
-    out.put(rank).put((byte) kind);
-    body.writeTo(out.putLong(id.term()).putLong(id.index()));
-    return Bytes.wrap(out.array());
-  }
-
-  static Response decode(Bytes bytes) {
-    ByteBuffer in = bytes.asByteBuffer();
-    byte rank = in.get();
-    byte kind = in.get();
-    EntryId id = new EntryId(in.getLong(), in.getLong());
-    Bytes body = bytes.slice(bytes.size() - in.remaining());
+  static Response decode(Bytes encoded) {
+    WireResponse wire = Protobuf.decode(WireResponse.parser(), encoded);
     Outcome<Bytes> outcome =
-        switch (kind) {
-          case 'C' -> new Outcome.Committed<>(id, body);
-          case 'F' -> new Outcome.Refused<>(body.toUtf8());
-          case 'J' -> rejected(RejectReason.valueOf(body.toUtf8()));
-          default -> new Outcome.Unknown<>();
+        switch (wire.getOutcomeCase()) {
+          case COMMITTED -> committed(wire.getCommitted());
+          case REFUSED -> new Outcome.Refused<>(wire.getRefused());
+          case REJECTED -> outcomeOf(wire.getRejected());
+          case OUTCOME_NOT_SET -> new Outcome.Unknown<>();
         };
-    return new Response(rank, outcome);
+    Rank rank = wire.getRank() == Rank.UNRECOGNIZED ? Rank.LEADERLESS : wire.getRank();
+    return new Response(rank, wire.getCluster(), outcome);
+  }
+
+  private static Outcome<Bytes> committed(WireResponse.Committed wire) {
+    EntryId id = new EntryId(wire.getTerm(), wire.getIndex());
+    return new Outcome.Committed<>(id, Protobuf.unwrap(wire.getResult()));
+  }
+
+  private static Outcome<Bytes> outcomeOf(Rejection rejection) {
+    return rejection == Rejection.UNRECOGNIZED || rejection == Rejection.REJECTION_UNSPECIFIED
+        ? new Outcome.Unknown<>()
+        : rejected(RejectReason.valueOf(rejection.name()));
   }
 }

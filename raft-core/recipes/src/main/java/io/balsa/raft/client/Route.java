@@ -1,6 +1,8 @@
 package io.balsa.raft.client;
 
 import io.balsa.raft.Outcome;
+import io.balsa.raft.client.wire.ClientWire.Kind;
+import io.balsa.raft.client.wire.ClientWire.Rank;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RejectReason;
@@ -37,7 +39,7 @@ final class Route {
   private final Set<String> asking = new HashSet<>();
   private final Map<String, String> problems = new TreeMap<>();
   private String target = "";
-  private byte rank = Response.ABSENT;
+  private Rank rank = Rank.ABSENT;
   private long seenIndex;
   private int roundsLeft;
 
@@ -48,7 +50,7 @@ final class Route {
   }
 
   /** Makes one attempt. The future never fails. */
-  CompletableFuture<Outcome<Bytes>> send(byte kind, Bytes body) {
+  CompletableFuture<Outcome<Bytes>> send(Kind kind, Bytes body) {
     if (body.size() > Request.BODY_BYTES_MAX) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
     }
@@ -56,11 +58,11 @@ final class Route {
     Request request;
     synchronized (this) {
       searchUnlessLeader();
-      if (rank == Response.ABSENT) {
+      if (rank == Rank.ABSENT) {
         return CompletableFuture.completedFuture(Response.rejected(RejectReason.NO_LEADER));
       }
       host = target;
-      request = new Request(kind, group, seenIndex, body);
+      request = new Request(kind, 0, group, seenIndex, body);
     }
     CompletableFuture<Outcome<Bytes>> attempt =
         hosts
@@ -70,7 +72,7 @@ final class Route {
                     failure == null
                         ? onResponse(host, response)
                         : onFailure(host, Hosts.unwrap(failure)));
-    if (kind == Request.PROPOSE) { // A query may be a long poll.
+    if (kind == Kind.PROPOSE) { // A query may be a long poll.
       var timer = lane.repeat(SILENCE, () -> onSilence(host, attempt));
       var unused = attempt.whenComplete((outcome, failure) -> timer.cancel());
     }
@@ -80,10 +82,10 @@ final class Route {
   /** Doubts that the host still leads, and ends the attempt as soon as another host does. */
   private void onSilence(String host, CompletableFuture<Outcome<Bytes>> attempt) {
     synchronized (this) {
-      if (host.equals(target)) {
-        rank = (byte) Math.min(rank, Response.FOLLOWER);
+      if (host.equals(target) && rank == Rank.LEADER) {
+        rank = Rank.FOLLOWER;
       }
-      if (rank != Response.LEADER) {
+      if (rank != Rank.LEADER) {
         searchUnlessLeader();
         return;
       }
@@ -107,22 +109,22 @@ final class Route {
   }
 
   private synchronized Outcome<Bytes> onFailure(String host, Throwable failure) {
-    rate(host, Response.ABSENT);
+    rate(host, Rank.ABSENT);
     problems.put(host, String.valueOf(failure.getMessage()));
     searchUnlessLeader();
     boolean isUnsent = failure instanceof ConnectException;
     return isUnsent ? Response.rejected(RejectReason.NO_LEADER) : new Outcome.Unknown<>();
   }
 
-  private void rate(String host, byte hostRank) {
-    if (hostRank > rank || host.equals(target)) {
+  private void rate(String host, Rank hostRank) {
+    if (hostRank.compareTo(rank) > 0 || host.equals(target)) {
       target = host;
       rank = hostRank;
     }
   }
 
   private void searchUnlessLeader() {
-    if (rank != Response.LEADER) {
+    if (rank != Rank.LEADER) {
       if (roundsLeft == 0) {
         lane.execute(() -> search(0));
       }
@@ -133,7 +135,7 @@ final class Route {
   private void search(int round) {
     Set<String> known = hosts.known();
     synchronized (this) {
-      roundsLeft = rank == Response.LEADER ? 0 : roundsLeft - 1;
+      roundsLeft = rank == Rank.LEADER ? 0 : roundsLeft - 1;
       if (roundsLeft == 0) {
         return;
       }
@@ -157,11 +159,11 @@ final class Route {
 
   private synchronized void onLocated(String host, Response response, @Nullable Throwable failure) {
     asking.remove(host);
-    rate(host, failure == null ? response.rank() : Response.ABSENT);
+    rate(host, failure == null ? response.rank() : Rank.ABSENT);
     if (failure != null) {
       problems.put(host, String.valueOf(Hosts.unwrap(failure).getMessage()));
-    } else if (response.rank() < Response.FOLLOWER) {
-      problems.put(host, response.rank() == Response.ABSENT ? "has no replica" : "knows no leader");
+    } else if (response.rank().compareTo(Rank.FOLLOWER) < 0) {
+      problems.put(host, response.rank() == Rank.ABSENT ? "has no replica" : "knows no leader");
     }
   }
 

@@ -1,62 +1,76 @@
 package io.balsa.raft.client;
 
+import io.balsa.raft.client.wire.ClientWire.WireSessionLimits;
+import io.balsa.raft.client.wire.ClientWire.WireSessionResult;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Encodes the results and the limits of sessions for clients. */
 final class SessionCodec {
   private SessionCodec() {}
 
   static <R> Bytes encode(SessionResult<R> result, ResultCodec<R> codec) {
+    var wire = WireSessionResult.newBuilder().setLogTimeNanos(result.logTime());
     if (result instanceof SessionResult.Applied<R> applied) {
-      return encode('A', result, codec.encode(applied.result()));
+      wire.setApplied(Protobuf.wrap(codec.encode(applied.result())));
     } else if (result instanceof SessionResult.Refused<R> refused) {
-      return encode('F', result, Bytes.utf8(refused.reason()));
+      wire.setRefused(refused.reason());
     } else if (result instanceof SessionResult.SessionUpdated<R> updated) {
-      return encode('S', result, Bytes.ofLong(updated.session()));
+      wire.setSessionUpdated(updated.session());
     } else if (result instanceof SessionResult.ResultEvicted) {
-      return encode('V', result, Bytes.EMPTY);
+      wire.setResultEvicted(true);
     } else if (result instanceof SessionResult.AlreadyAcknowledged) {
-      return encode('K', result, Bytes.EMPTY);
+      wire.setAlreadyAcknowledged(true);
     } else if (result instanceof SessionResult.Expired) {
-      return encode('X', result, Bytes.EMPTY);
+      wire.setExpired(true);
+    } else if (result instanceof SessionResult.TooManyPending) {
+      wire.setTooManyPending(true);
+    } else if (result instanceof SessionResult.InvalidCommand) {
+      wire.setInvalidCommand(true);
     }
-    return encode(result instanceof SessionResult.TooManyPending ? 'P' : 'I', result, Bytes.EMPTY);
+    return Protobuf.encode(wire);
   }
 
-  private static Bytes encode(char kind, SessionResult<?> result, Bytes body) {
-    ByteBuffer out = ByteBuffer.allocate(1 + Long.BYTES + body.size());
-    body.writeTo(out.put((byte) kind).putLong(result.logTime()));
-    return Bytes.wrap(out.array());
-  }
-
-  static <R> SessionResult<R> decode(Bytes in, ResultCodec<R> codec) {
-    long time = in.getLong(1);
-    Bytes body = in.slice(1 + Long.BYTES);
-    return switch (in.byteAt(0)) {
-      case 'A' -> new SessionResult.Applied<>(time, codec.decode(body));
-      case 'F' -> new SessionResult.Refused<>(time, body.toUtf8());
-      case 'S' -> new SessionResult.SessionUpdated<>(time, body.getLong(0));
-      case 'V' -> new SessionResult.ResultEvicted<>(time);
-      case 'K' -> new SessionResult.AlreadyAcknowledged<>(time);
-      case 'X' -> new SessionResult.Expired<>(time);
-      case 'P' -> new SessionResult.TooManyPending<>(time);
-      default -> new SessionResult.InvalidCommand<>(time);
-    };
+  /** Returns empty for a kind of result that only a newer host knows. */
+  static <R> Optional<SessionResult<R>> decode(Bytes encoded, ResultCodec<R> codec) {
+    WireSessionResult wire = Protobuf.decode(WireSessionResult.parser(), encoded);
+    long time = wire.getLogTimeNanos();
+    SessionResult<R> result =
+        switch (wire.getResultCase()) {
+          case APPLIED ->
+              new SessionResult.Applied<>(time, codec.decode(Protobuf.unwrap(wire.getApplied())));
+          case REFUSED -> new SessionResult.Refused<>(time, wire.getRefused());
+          case SESSION_UPDATED ->
+              new SessionResult.SessionUpdated<>(time, wire.getSessionUpdated());
+          case RESULT_EVICTED -> new SessionResult.ResultEvicted<>(time);
+          case ALREADY_ACKNOWLEDGED -> new SessionResult.AlreadyAcknowledged<>(time);
+          case EXPIRED -> new SessionResult.Expired<>(time);
+          case TOO_MANY_PENDING -> new SessionResult.TooManyPending<>(time);
+          case INVALID_COMMAND -> new SessionResult.InvalidCommand<>(time);
+          case RESULT_NOT_SET -> null;
+        };
+    return Optional.ofNullable(result);
   }
 
   static Bytes encodeLimits(SessionLimits limits) {
-    ByteBuffer out = ByteBuffer.allocate(Long.BYTES + 3 * Integer.BYTES);
-    out.putLong(limits.ttl().toNanos()).putInt(limits.sessionsMax());
-    return Bytes.wrap(out.putInt(limits.commandsMax()).putInt(limits.resultBytesMax()).array());
+    return Protobuf.encode(
+        WireSessionLimits.newBuilder()
+            .setTtlNanos(limits.ttl().toNanos())
+            .setSessionsMax(limits.sessionsMax())
+            .setCommandsMax(limits.commandsMax())
+            .setResultBytesMax(limits.resultBytesMax()));
   }
 
-  static SessionLimits decodeLimits(Bytes bytes) {
-    ByteBuffer in = bytes.asByteBuffer();
-    return new SessionLimits(Duration.ofNanos(in.getLong()), in.getInt(), in.getInt(), in.getInt());
+  static SessionLimits decodeLimits(Bytes encoded) {
+    WireSessionLimits wire = Protobuf.decode(WireSessionLimits.parser(), encoded);
+    return new SessionLimits(
+        Duration.ofNanos(wire.getTtlNanos()),
+        wire.getSessionsMax(),
+        wire.getCommandsMax(),
+        wire.getResultBytesMax());
   }
 }
