@@ -22,10 +22,10 @@ final class LogTime {
    * time by the difference between successive stamps of each client: after a partition, ten clients would together
    * advance it by ten times the duration of the partition.)
    *
-   * Log time may run slow, which is harmless: sessions then expire late, and sessionsMax limits their number. Without
+   * Log time may run slow, which is harmless: sessions then expire late. Without
    * proposals, log time stands still, so sessions survive an outage of the whole cluster.
    *
-   * Faulty clocks:
+   * A member replaces the stamps of remote clients with its own; see SessionGateway. Only the clocks of members matter:
    *   stopped          The client's stamps have no effect. Other clients advance the log time, and the next response
    *                    corrects the client's estimate.
    *   runs backwards   The client uses its highest clock reading, so this is equivalent to a stopped clock.
@@ -35,9 +35,6 @@ final class LogTime {
    *                    partitioned while the log time ran slow.
    *   runs too fast    This can't be detected while other clients are idle. Sessions send keep-alives every eighth of
    *                    their TTL, so only a clock that is several times too fast could expire them.
-   *
-   * A malicious client could expire the sessions of other clients. This is accepted, because clients are trusted: they
-   * can also propose arbitrary commands.
    */
   private static final int STEPS_PER_TTL = 4;
 

@@ -27,6 +27,11 @@ final class NodeTimer implements RaftSession.Timer {
     lane.schedule(Duration.ofNanos(nanos), task);
   }
 
+  @Override
+  public long secret() {
+    return node.runtime().secureRandom().nextLong();
+  }
+
   /** Passes the reason to the handler if the node stops before the future has completed. */
   void onStopBefore(CompletableFuture<?> end, Consumer<Throwable> handler) {
     var unused =

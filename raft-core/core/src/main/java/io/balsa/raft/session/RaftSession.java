@@ -45,7 +45,7 @@ public final class RaftSession<R> {
    * commandsMax; a new command beyond this range stays in the queue and has no number yet. This limits the commands in
    * flight, the commands that wait for a retry, and the results in the table.
    */
-  private static final int KEEP_ALIVES_PER_TTL = 8;
+  static final int KEEP_ALIVES_PER_TTL = 8;
 
   private final Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer;
   private final Timer timer;
@@ -117,7 +117,7 @@ public final class RaftSession<R> {
 
   /**
    * Opens a session that proposes its commands through the node. Retries until the session is open, the node stops, or
-   * the caller completes or cancels the future.
+   * the caller completes or cancels the future, also while the group has {@link SessionLimits#sessionsMax} sessions.
    *
    * <p>The future fails with {@link io.balsa.raft.model.NodeStoppedException} if the node stops, or with
    * {@link SessionException} if the node has no {@link SessionStateMachine}.
@@ -499,5 +499,10 @@ public final class RaftSession<R> {
 
     /** Runs the task once after the delay, but never synchronously. */
     void after(long nanos, Runnable task);
+
+    /** Returns the secret of a new session. By default, it is the time, which other clients can guess. */
+    default long secret() {
+      return nanoTime();
+    }
   }
 }

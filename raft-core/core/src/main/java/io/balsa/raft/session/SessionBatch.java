@@ -87,10 +87,13 @@ final class SessionBatch<R> {
     } else if (command instanceof SessionCommand.WithoutSession withoutSession) {
       collect(position, entry, withoutSession);
     } else if (command instanceof SessionCommand.Open open) {
-      flushAll(); // the previous limits apply to the collected commands
-      table.open(entry.index(), open.nonce(), open.limits());
+      boolean isOpen = table.open(entry.index(), open);
       notifyEnded();
-      deliver(position, new SessionResult.SessionUpdated<>(table.logTime(), entry.index()));
+      deliver(
+          position,
+          isOpen
+              ? new SessionResult.SessionUpdated<>(table.logTime(), entry.index())
+              : new SessionResult.TooManyPending<>(table.logTime()));
     } else if (command instanceof SessionCommand.KeepAlive keepAlive) {
       long session = flushIfCollected(keepAlive.header().session());
       deliver(position, result(table.keepAlive(keepAlive.header()), session));

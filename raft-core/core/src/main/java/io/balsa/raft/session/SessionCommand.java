@@ -16,7 +16,7 @@ sealed interface SessionCommand {
    *   +-----------+---------+------+----------------------------------------------------------+
    *   | magic  4  | version | kind |                                                          |
    *   +-----------+---------+------+----------------------------------------------------------+
-   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 | nonce 8 |
+   *                      open   1  | ttl 8 | sessionsMax 4 | commandsMax 4 | resultBytesMax 4 | nonce 8 | stamp 8 |
    *                   command   2  | session 8 | acknowledged 8 | stamp 8 | nonce 8 | number 8 | command |
    *                keep alive   3  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
    *                     close   4  | session 8 | acknowledged 8 | stamp 8 | nonce 8 |
@@ -37,7 +37,11 @@ sealed interface SessionCommand {
   byte WITHOUT_SESSION = 5;
 
   /** Opens a session, whose id is the index of this entry. A duplicate entry opens an unused session, which expires. */
-  record Open(SessionLimits limits, long nonce) implements SessionCommand {}
+  record Open(SessionLimits limits, long nonce, long stamp) implements SessionCommand {
+    Open(SessionLimits limits, long nonce) {
+      this(limits, nonce, 0);
+    }
+  }
 
   /** A user's command. {@code number} is the command's position in the session, starting at 1. */
   record Numbered(Header header, long number, Bytes command) implements SessionCommand {}
@@ -54,8 +58,8 @@ sealed interface SessionCommand {
    *
    * @param acknowledged the client has received the results of all commands up to this number
    * @param stamp the client's estimate of the log time; see {@link LogTime}
-   * @param nonce the value from {@link Open}, or 0 for any. A client can outlive its group, and a restored or recreated
-   *     group assigns the same session ids again
+   * @param nonce the value from {@link Open}, which proves that the session is the sender's own: ids are public, and a
+   *     restored or recreated group assigns them again. Only members may send 0, which matches any session
    */
   record Header(long session, long acknowledged, long stamp, long nonce) {
     Header(long session, long acknowledged, long stamp) {
@@ -81,6 +85,7 @@ sealed interface SessionCommand {
       out.writeByte(OPEN);
       open.limits().writeTo(out);
       out.writeLong(open.nonce());
+      out.writeLong(open.stamp());
     } else if (command instanceof Numbered numbered) {
       write(COMMAND, numbered.header(), out);
       out.writeLong(numbered.number());
@@ -128,7 +133,7 @@ sealed interface SessionCommand {
 
   private static SessionCommand read(byte kind, DataInputStream in) throws IOException {
     return switch (kind) {
-      case OPEN -> new Open(SessionLimits.readFrom(in), in.readLong());
+      case OPEN -> new Open(SessionLimits.readFrom(in), in.readLong(), in.readLong());
       case COMMAND -> new Numbered(readHeader(in), in.readLong(), rest(in));
       case KEEP_ALIVE -> new KeepAlive(readHeader(in));
       case CLOSE -> new Close(readHeader(in));

@@ -10,7 +10,7 @@ public final class SessionException extends RuntimeException {
   private final boolean mayBeApplied;
 
   public enum Reason {
-    /** The session has expired: it was silent for its TTL, or was evicted in favour of newer sessions. */
+    /** The session has expired: it was silent for its TTL, or a member has closed it. */
     EXPIRED("the session has expired"),
     RESULT_EVICTED("the command was applied, but its result was evicted"),
     /** The state machine has refused the command; the exception's message contains its explanation. */

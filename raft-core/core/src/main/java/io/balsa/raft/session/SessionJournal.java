@@ -50,13 +50,14 @@ final class SessionJournal {
     this.rows = rows;
   }
 
-  void onOpened(long session, long nonce, SessionLimits limits) {
+  void onOpened(long session, SessionCommand.Open request) {
     add(
         OPENED,
         session,
         out -> {
-          out.writeLong(nonce);
-          limits.writeTo(out);
+          request.limits().writeTo(out);
+          out.writeLong(request.nonce());
+          out.writeLong(request.stamp());
         });
   }
 
@@ -158,7 +159,10 @@ final class SessionJournal {
     byte kind = in.readByte();
     long session = in.readLong();
     switch (kind) {
-      case OPENED -> table.open(session, in.readLong(), SessionLimits.readFrom(in));
+      case OPENED ->
+          table.open(
+              session,
+              new SessionCommand.Open(SessionLimits.readFrom(in), in.readLong(), in.readLong()));
       case TOUCHED ->
           table.keepAlive(new SessionCommand.Header(session, in.readLong(), in.readLong()));
       case APPLIED -> table.applied(session, in.readLong(), CommandOutcome.readFrom(in));

@@ -7,12 +7,11 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * The limits of the session table. Each request to open a session contains limits, and those of the latest request
- * apply to the whole table. All members read the limits from the log, and therefore always use the same limits.
+ * The limits of a session. They are part of the entry that opens it, so all replicas use the same ones. They never
+ * restrict or end another session.
  *
- * @param ttl the log time after which a silent session expires
- * @param sessionsMax the maximum number of sessions; beyond it, the session that was silent for the longest time is
- *     evicted
+ * @param ttl the log time after which a silent session may expire. It expires later if another one has a longer TTL
+ * @param sessionsMax the session isn't opened while the group has this many; it waits until one ends
  * @param commandsMax the maximum number of commands per session that are in flight at the same time; further ones wait
  * @param resultBytesMax the maximum size of unacknowledged results per session; beyond it, the oldest results are
  *     evicted, but their commands are still recognized as applied

@@ -6,14 +6,21 @@ import io.balsa.raft.model.RejectReason;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Opens a session, with retries. An attempt with an unknown outcome may open an unused session, which expires. */
 final class SessionOpener<R> {
+  private static final Logger log = LoggerFactory.getLogger(SessionOpener.class);
+
   private final Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer;
   private final SessionCommand.Open request;
   private final RaftSession.Timer timer;
   private final Backoff backoff;
   private final CompletableFuture<RaftSession<R>> opened;
+
+  /** Null until the table was found full. The stamps of further attempts let abandoned sessions expire. */
+  private @Nullable EstimatedLogTime time;
 
   private SessionOpener(
       Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer,
@@ -31,8 +38,7 @@ final class SessionOpener<R> {
       Function<Bytes, CompletableFuture<Outcome<SessionResult<R>>>> proposer,
       SessionLimits limits,
       RaftSession.Timer timer) {
-    // The clock is a sufficient nonce, and is deterministic in the simulator.
-    var request = new SessionCommand.Open(limits, timer.nanoTime() << 1 | 1);
+    var request = new SessionCommand.Open(limits, timer.secret() << 1 | 1);
     var attempt = proposer.apply(request.encode());
     CompletableFuture<RaftSession<R>> opened = attempt.newIncompleteFuture();
     SessionOpener<R> opener = new SessionOpener<>(proposer, request, timer, opened);
@@ -42,8 +48,23 @@ final class SessionOpener<R> {
 
   private void retry() {
     if (!opened.isDone()) {
-      var unused = proposer.apply(request.encode()).whenComplete(this::onOutcome);
+      var stamped =
+          new SessionCommand.Open(request.limits(), request.nonce(), time == null ? 0 : time.now());
+      var unused = proposer.apply(stamped.encode()).whenComplete(this::onOutcome);
     }
+  }
+
+  private void onFull(long logTime) {
+    if (time == null) {
+      log.warn(
+          "can't open a session, because the group already has {}; waiting until one ends."
+              + " Close unused sessions and clients, or raise SessionLimits.sessionsMax",
+          request.limits().sessionsMax());
+      time = new EstimatedLogTime(timer);
+    }
+    time.update(logTime);
+    long pauseMax = request.limits().ttlNanos() / RaftSession.KEEP_ALIVES_PER_TTL;
+    timer.after(Math.min(backoff.next(), pauseMax), this::retry);
   }
 
   private void onOutcome(@Nullable Outcome<SessionResult<R>> outcome, @Nullable Throwable failure) {
@@ -54,6 +75,9 @@ final class SessionOpener<R> {
       if (!opened.complete(session)) {
         session.abandon();
       }
+    } else if (outcome instanceof Outcome.Committed<SessionResult<R>> committed
+        && committed.result() instanceof SessionResult.TooManyPending<R> full) {
+      onFull(full.logTime());
     } else if (outcome instanceof Outcome.Committed) {
       opened.completeExceptionally(
           new SessionException(SessionException.Reason.SESSIONS_UNSUPPORTED, false));

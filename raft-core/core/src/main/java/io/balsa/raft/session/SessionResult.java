@@ -28,7 +28,7 @@ public sealed interface SessionResult<R> {
    */
   record Expired<R>(long logTime) implements SessionResult<R> {}
 
-  /** The session has too many pending commands. This entry had no effect. */
+  /** The session has too many pending commands, or the table has no room for a new session. This entry had no effect. */
   record TooManyPending<R>(long logTime) implements SessionResult<R> {}
 
   /** A session was opened, kept alive or closed. */

@@ -22,6 +22,7 @@ final class SessionState {
    */
   private final long id;
   private final long nonce;
+  private final SessionLimits limits;
 
   /** The client has received the results of all commands up to this number, and never proposes them again. */
   private long acknowledged;
@@ -34,18 +35,20 @@ final class SessionState {
   /** The log time at the session's last entry. */
   private long lastEntryAt;
 
-  SessionState(long id, long nonce, long lastEntryAt) {
-    this(id, nonce, lastEntryAt, 0, new TreeMap<>());
+  SessionState(long id, long nonce, SessionLimits limits, long lastEntryAt) {
+    this(id, nonce, limits, lastEntryAt, 0, new TreeMap<>());
   }
 
   private SessionState(
       long id,
       long nonce,
+      SessionLimits limits,
       long lastEntryAt,
       long acknowledged,
       SortedMap<Long, Optional<CommandOutcome>> results) {
     this.id = id;
     this.nonce = nonce;
+    this.limits = limits;
     this.lastEntryAt = lastEntryAt;
     this.acknowledged = acknowledged;
     this.results = new TreeMap<>(results);
@@ -58,6 +61,10 @@ final class SessionState {
 
   long nonce() {
     return nonce;
+  }
+
+  long ttlNanos() {
+    return limits.ttlNanos();
   }
 
   long lastEntryAt() {
@@ -74,7 +81,7 @@ final class SessionState {
     }
   }
 
-  DuplicateCheck check(long number, int commandsMax) {
+  DuplicateCheck check(long number) {
     if (number <= acknowledged) {
       return DuplicateCheck.ACKNOWLEDGED;
     }
@@ -84,14 +91,15 @@ final class SessionState {
           .<DuplicateCheck>map(DuplicateCheck.Applied::new)
           .orElse(DuplicateCheck.RESULT_EVICTED);
     }
+    int commandsMax = limits.commandsMax();
     return number - acknowledged > commandsMax ? DuplicateCheck.TOO_MANY : DuplicateCheck.APPLY;
   }
 
-  void applied(long number, CommandOutcome outcome, int resultBytesMax) {
+  void applied(long number, CommandOutcome outcome) {
     results.put(number, Optional.of(outcome));
     resultBytes += outcome.content().size();
     Iterator<Map.Entry<Long, Optional<CommandOutcome>>> lowest = results.entrySet().iterator();
-    while (resultBytes > resultBytesMax) {
+    while (resultBytes > limits.resultBytesMax()) {
       Map.Entry<Long, Optional<CommandOutcome>> entry = lowest.next();
       resultBytes -= size(entry.getValue());
       entry.setValue(Optional.empty());
@@ -103,12 +111,13 @@ final class SessionState {
   }
 
   SessionState copy() {
-    return new SessionState(id, nonce, lastEntryAt, acknowledged, results);
+    return new SessionState(id, nonce, limits, lastEntryAt, acknowledged, results);
   }
 
   void writeTo(DataOutput out) throws IOException {
     out.writeLong(id);
     out.writeLong(nonce);
+    limits.writeTo(out);
     out.writeLong(lastEntryAt);
     out.writeLong(acknowledged);
     out.writeInt(results.size());
@@ -124,6 +133,7 @@ final class SessionState {
   static SessionState readFrom(DataInput in) throws IOException {
     long id = in.readLong();
     long nonce = in.readLong();
+    SessionLimits limits = SessionLimits.readFrom(in);
     long lastEntryAt = in.readLong();
     long acknowledged = in.readLong();
     TreeMap<Long, Optional<CommandOutcome>> results = new TreeMap<>();
@@ -132,6 +142,6 @@ final class SessionState {
       results.put(
           number, in.readBoolean() ? Optional.of(CommandOutcome.readFrom(in)) : Optional.empty());
     }
-    return new SessionState(id, nonce, lastEntryAt, acknowledged, results);
+    return new SessionState(id, nonce, limits, lastEntryAt, acknowledged, results);
   }
 }

@@ -77,7 +77,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
 
   /**
    * Encodes a command that closes a session, for example because its process has ended and won't return. Without this
-   * command, the session expires after its TTL.
+   * command, the session expires after its TTL. Only for members: a {@link SessionGateway} refuses the command.
    *
    * @param session the {@link RaftSession#id} of the session
    */
@@ -218,7 +218,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   /** A wrapped state machine can implement this interface, for example to release the locks of a crashed client. */
   public interface SessionListener {
     /**
-     * Changes the state after a session was closed, has expired or was evicted. Like a command, this happens at the same
+     * Changes the state after a session was closed or has expired. Like a command, this happens at the same
      * position of the log on all replicas, so the same rules apply. Called on the apply thread.
      *
      * @param session the {@link RaftSession#id} of the session

@@ -17,13 +17,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class SessionTable {
   /*
-   * Sessions are ordered by the log time of their last entry, so the next ones to expire or to be evicted are at the
-   * front:
+   * Sessions are ordered by the log time of their last entry, so the next ones to expire are at the front:
    *
    *     front  [s7 at 90] [s2 at 95] [s9 at 130]  back
    *
    * For each entry, the table removes sessions from the front until it reaches one that may stay. This takes amortized
    * constant time.
+   *
+   * All sessions expire after the same time, the longest TTL among them. With a TTL for each session, one stamp of a
+   * session with a long TTL could advance the log time so far that all sessions with a short TTL expire.
    */
   private static final byte FORMAT_VERSION = 3;
 
@@ -32,8 +34,8 @@ final class SessionTable {
 
   private final LogTime time;
 
-  /** The limits from the latest request to open a session. */
-  private SessionLimits limits;
+  /** The longest TTL of the sessions that were open when the latest one was opened. */
+  private long ttlNanos;
 
   /** The sessions that ended since {@link #takeEnded}, in this order. Empty between two entries. */
   private List<Long> ended = List.of();
@@ -42,12 +44,12 @@ final class SessionTable {
   private @Nullable SessionJournal journal;
 
   SessionTable() {
-    this(new LogTime(0), SessionLimits.DEFAULT);
+    this(new LogTime(0), 0);
   }
 
-  private SessionTable(LogTime time, SessionLimits limits) {
+  private SessionTable(LogTime time, long ttlNanos) {
     this.time = time;
-    this.limits = limits;
+    this.ttlNanos = ttlNanos;
   }
 
   void reportTo(SessionJournal newJournal) {
@@ -62,20 +64,31 @@ final class SessionTable {
     return sessions.size();
   }
 
-  void open(long session, long nonce, SessionLimits newLimits) {
+  /** Opens a session, or returns false if the table is full. Never ends another session before its TTL. */
+  boolean open(long session, SessionCommand.Open request) {
     if (journal != null) {
-      journal.onOpened(session, nonce, newLimits);
+      journal.onOpened(session, request);
     }
-    limits = newLimits;
+    time.advance(request.stamp(), ttlNanos); // All sessions of a full table may be abandoned.
+    expire();
+    if (sessions.size() >= request.limits().sessionsMax()) {
+      return false;
+    }
     Invariant.check(!sessions.containsKey(session), "session %d was opened twice", session);
-    sessions.put(session, new SessionState(session, nonce, time.now()));
-    evict();
+    add(new SessionState(session, request.nonce(), request.limits(), time.now()));
+    long longest = sessions.values().stream().mapToLong(SessionState::ttlNanos).max().orElseThrow();
+    if (longest
+        < ttlNanos) { // The log time may have advanced in steps that are too long for the new TTL.
+      forEach(each -> each.onEntry(time.now(), 0));
+    }
+    ttlNanos = longest;
+    return true;
   }
 
   /** Processes a command's header, and decides whether to apply the command. */
   DuplicateCheck check(SessionCommand.Header header, long number) {
     SessionState session = touch(header);
-    return session == null ? DuplicateCheck.EXPIRED : session.check(number, limits.commandsMax());
+    return session == null ? DuplicateCheck.EXPIRED : session.check(number);
   }
 
   /** Stores the outcome of a command that was passed to the state machine. */
@@ -85,7 +98,7 @@ final class SessionTable {
     }
     SessionState state = sessions.get(session);
     if (state != null) {
-      state.applied(number, outcome, limits.resultBytesMax());
+      state.applied(number, outcome);
     }
   }
 
@@ -118,7 +131,7 @@ final class SessionTable {
     ended.add(session);
   }
 
-  /** Returns the sessions that were closed, have expired or were evicted since the last call. */
+  /** Returns the sessions that were closed or have expired since the last call. */
   List<Long> takeEnded() {
     List<Long> taken = ended;
     ended = List.of();
@@ -133,22 +146,21 @@ final class SessionTable {
     if (journal != null) {
       journal.onTouched(header);
     }
-    time.advance(header.stamp(), limits.ttlNanos());
+    time.advance(header.stamp(), ttlNanos);
     SessionState session = sessions.remove(header.session());
     if (session != null) {
       session.onEntry(time.now(), header.acknowledged());
       sessions.put(session.id(), session);
     }
-    evict();
+    expire();
     return session;
   }
 
-  private void evict() {
+  private void expire() {
     Iterator<SessionState> oldest = sessions.values().iterator();
     while (oldest.hasNext()) {
       SessionState session = oldest.next();
-      boolean isExpired = time.now() - session.lastEntryAt() > limits.ttlNanos();
-      if (!isExpired && sessions.size() <= limits.sessionsMax()) {
+      if (time.now() - session.lastEntryAt() <= ttlNanos) {
         return;
       }
       oldest.remove();
@@ -165,7 +177,7 @@ final class SessionTable {
   }
 
   SessionTable withoutSessions() {
-    return new SessionTable(new LogTime(time.now()), limits);
+    return new SessionTable(new LogTime(time.now()), ttlNanos);
   }
 
   SessionTable copy() {
@@ -176,7 +188,7 @@ final class SessionTable {
 
   void writeTo(DataOutput out) throws IOException {
     out.writeByte(FORMAT_VERSION);
-    limits.writeTo(out);
+    out.writeLong(ttlNanos);
     out.writeLong(time.now());
     out.writeInt(sessions.size());
     for (SessionState session : sessions.values()) {
@@ -191,8 +203,8 @@ final class SessionTable {
       throw new IOException(
           "the snapshot's session table has version " + version + ", expected " + FORMAT_VERSION);
     }
-    SessionLimits limits = SessionLimits.readFrom(in);
-    SessionTable table = new SessionTable(new LogTime(in.readLong()), limits);
+    long ttlNanos = in.readLong();
+    SessionTable table = new SessionTable(new LogTime(in.readLong()), ttlNanos);
     for (int i = in.readInt(); i > 0; i--) {
       SessionState session = SessionState.readFrom(in);
       table.sessions.put(session.id(), session);

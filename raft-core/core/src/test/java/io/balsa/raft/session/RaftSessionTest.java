@@ -308,6 +308,16 @@ final class RaftSessionTest {
   }
 
   @Test
+  void openWaitsUntilAnAbandonedSessionHasExpired() {
+    open().abandon();
+    var opening = RaftSession.open(this::propose, LIMITS.withSessionsMax(1), timer);
+    timer.pass(39 * SECOND);
+    assertThat(opening).isNotDone();
+    timer.pass(4 * SECOND);
+    assertThat(opening).isCompleted();
+  }
+
+  @Test
   void idleSessionIsKeptAliveAndAbandonedOneExpires() {
     RaftSession<String> left = open();
     RaftSession<String> kept = open();

@@ -13,36 +13,30 @@ import org.jspecify.annotations.Nullable;
 final class ReferenceSessions {
   private static final class Session {
     final long id;
+    final SessionLimits limits;
     long lastSeenTime;
-    long lastSeenOrder;
     long acknowledged;
     final Map<Long, String> results = new HashMap<>();
     final Set<Long> evicted = new HashSet<>();
 
-    Session(long id) {
+    Session(long id, SessionLimits limits) {
+      this.limits = limits;
       this.id = id;
     }
   }
 
   private final List<Session> open = new ArrayList<>();
   private final List<String> journal = new ArrayList<>();
-  private SessionLimits limits = SessionLimits.DEFAULT;
+  private long ttl;
   private long time;
-  private long order;
 
   List<String> journal() {
     return journal;
   }
 
   SessionResult<String> apply(long index, SessionCommand command) {
-    order++;
     if (command instanceof SessionCommand.Open opened) {
-      limits = opened.limits();
-      Session session = new Session(index);
-      open.add(session);
-      touch(session, 0);
-      evict();
-      return new SessionResult.SessionUpdated<>(time, index);
+      return open(index, opened);
     } else if (command instanceof SessionCommand.WithoutSession without) {
       return new SessionResult.Applied<>(time, append(without.command().toUtf8()));
     } else if (command instanceof SessionCommand.Numbered numbered) {
@@ -64,6 +58,26 @@ final class ReferenceSessions {
     }
   }
 
+  private SessionResult<String> open(long index, SessionCommand.Open request) {
+    advance(request.stamp());
+    expire();
+    if (open.size() >= request.limits().sessionsMax()) {
+      return new SessionResult.TooManyPending<>(time);
+    }
+    Session session = new Session(index, request.limits());
+    open.add(session);
+    touch(session, 0);
+    if (open.stream().allMatch(s -> s.limits.ttlNanos() < ttl)) {
+      open.forEach(s -> touch(s, 0));
+    }
+    ttl = open.stream().map(s -> s.limits.ttlNanos()).max(Comparator.naturalOrder()).orElseThrow();
+    return new SessionResult.SessionUpdated<>(time, index);
+  }
+
+  private void advance(long stamp) {
+    time = stamp <= time + ttl / 4 ? Math.max(time, stamp) : time;
+  }
+
   private SessionResult<String> numbered(Session session, long number, String text) {
     if (number <= session.acknowledged) {
       return new SessionResult.AlreadyAcknowledged<>(time);
@@ -74,12 +88,12 @@ final class ReferenceSessions {
     if (session.results.containsKey(number)) {
       return new SessionResult.Applied<>(time, session.results.get(number));
     }
-    if (number > session.acknowledged + limits.commandsMax()) {
+    if (number > session.acknowledged + session.limits.commandsMax()) {
       return new SessionResult.TooManyPending<>(time);
     }
     String result = append(text);
     session.results.put(number, result);
-    while (keptBytes(session) > limits.resultBytesMax()) {
+    while (keptBytes(session) > session.limits.resultBytesMax()) {
       session.evicted.add(kept(session).get(0));
     }
     return new SessionResult.Applied<>(time, result);
@@ -102,26 +116,21 @@ final class ReferenceSessions {
   }
 
   private @Nullable Session touch(SessionCommand.Header header) {
-    boolean credible = header.stamp() <= time + limits.ttlNanos() / 4;
-    time = credible ? Math.max(time, header.stamp()) : time;
+    advance(header.stamp());
     Session session = open.stream().filter(s -> s.id == header.session()).findFirst().orElse(null);
     if (session != null) {
       touch(session, header.acknowledged());
     }
-    evict();
+    expire();
     return session;
   }
 
   private void touch(Session session, long acknowledged) {
     session.lastSeenTime = time;
-    session.lastSeenOrder = order;
     session.acknowledged = Math.max(session.acknowledged, acknowledged);
   }
 
-  private void evict() {
-    open.removeIf(session -> session.lastSeenTime + limits.ttlNanos() < time);
-    while (open.size() > limits.sessionsMax()) {
-      open.remove(open.stream().min(Comparator.comparingLong(s -> s.lastSeenOrder)).orElseThrow());
-    }
+  private void expire() {
+    open.removeIf(session -> session.lastSeenTime + ttl < time);
   }
 }

@@ -107,7 +107,8 @@ final class SessionModelTest {
                 1 + random.nextInt(5),
                 1 + random.nextInt(6),
                 random.nextInt(60)),
-            7);
+            7,
+            stamp());
       }
       long recent = Math.max(0, sessions.size() - 1 - random.nextInt(5));
       long acknowledged = random.nextInt(10) * (long) random.nextInt(3);

@@ -142,15 +142,32 @@ final class SessionStateMachineTest {
   }
 
   @Test
-  void sessionBeyondLimitEvictsLeastRecentlyUsed() {
-    SessionLimits limits = Replica.LIMITS.withSessionsMax(2);
-    long one = replica.open(limits);
-    long two = replica.open(limits);
-    replica.keepAlive(one, 0);
-    long three = replica.open(limits);
-    assertThat(replica.keepAlive(two, 0)).isInstanceOf(SessionResult.Expired.class);
-    assertThat(replica.keepAlive(one, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
-    assertThat(replica.keepAlive(three, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
+  void sessionBeyondLimitIsRefused() {
+    SessionLimits limits = Replica.LIMITS.withSessionsMax(1);
+    long first = replica.open(limits);
+    assertThat(replica.apply(new SessionCommand.Open(limits, 7)))
+        .isInstanceOf(SessionResult.TooManyPending.class);
+    assertThat(replica.keepAlive(first, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
+  }
+
+  @Test
+  void limitsOfOneSessionDoNotRestrictAnother() {
+    long first = replica.open();
+    long strict = replica.open(new SessionLimits(Duration.ofSeconds(4), 2, 1, 0));
+    for (long second = 1; second <= 59; second++) {
+      replica.keepAlive(strict, second * SECOND);
+    }
+    replica.command(first, 0, 0, 2);
+    assertThat(replica.command(first, 0, 0, 2)).isEqualTo(applied(59 * SECOND, "1:s1c2"));
+  }
+
+  @Test
+  void stampOfSessionWithLongTtlDoesNotExpireOthers() {
+    long first = replica.open();
+    replica.close(replica.open(Replica.LIMITS.withTtl(Duration.ofHours(1))), 600 * SECOND);
+    replica.open();
+    replica.open();
+    assertThat(replica.keepAlive(first, 0)).isInstanceOf(SessionResult.SessionUpdated.class);
   }
 
   @Test
@@ -234,7 +251,8 @@ final class SessionStateMachineTest {
     durable.writtenBytes = 0;
     for (int i = 0; i < 2000; i++) {
       durable.run(List.of(Replica.numbered(1, i, 0, i + 1).encode()), false);
-      assertThat(durable.rows).hasSizeLessThan(160);
+      assertThat(durable.rows)
+          .hasSizeLessThan(230); // The changes count at most as much as the table.
     }
     assertThat(durable.writtenBytes / 2000).isLessThan(400);
     assertThat(durable.rows.values()).allMatch(row -> row.size() <= 17 << 10);

@@ -13,6 +13,7 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.Participation;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.session.SessionGateway;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
@@ -71,7 +72,7 @@ public final class ClientService implements ClientHandler {
       SessionLimits limits,
       BiFunction<ReadMode, Bytes, CompletableFuture<Bytes>> queries) {
     GroupId group = node.status().group();
-    Served<R> served = new Served<>(node, codec, limits, queries);
+    Served<R> served = new Served<>(node, new SessionGateway<>(node), codec, limits, queries);
     groups.put(group, served);
     var unused = node.stopped().whenComplete((done, failure) -> groups.remove(group, served));
   }
@@ -134,6 +135,7 @@ public final class ClientService implements ClientHandler {
 
   private record Served<R>(
       RaftNode<SessionResult<R>> node,
+      SessionGateway<R> gateway,
       ResultCodec<R> codec,
       SessionLimits limits,
       BiFunction<ReadMode, Bytes, CompletableFuture<Bytes>> queries) {
@@ -143,7 +145,8 @@ public final class ClientService implements ClientHandler {
     }
 
     CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
-      return node.propose(command)
+      return gateway
+          .propose(command)
           .thenApply(
               outcome ->
                   Response.map(outcome, result -> Optional.of(SessionCodec.encode(result, codec))));

@@ -170,6 +170,11 @@ public final class RaftClient implements AutoCloseable {
     public void after(long nanos, Runnable task) {
       lane.schedule(Duration.ofNanos(nanos), task);
     }
+
+    @Override
+    public long secret() {
+      return runtime.secureRandom().nextLong();
+    }
   }
 
   /** Configures a client. Not thread-safe. */

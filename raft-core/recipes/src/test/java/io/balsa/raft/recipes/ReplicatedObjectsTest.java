@@ -17,8 +17,8 @@ import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.recipes.ReplicatedObject.Call;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -181,8 +181,9 @@ final class ReplicatedObjectsTest {
       assertThatThrownBy(() -> bank.objects.setSessionTtl(Duration.ofMinutes(1)))
           .isInstanceOf(IllegalStateException.class);
       assertThat(bank.account.sync().deposit(1)).isEqualTo(1);
-      SessionLimits onlyOne = SessionLimits.DEFAULT.withSessionsMax(1);
-      assertThat(RaftSession.open(single.node(0), onlyOne)).succeedsWithin(TIMEOUT);
+      long session = bank.objects.connection().session().join().id();
+      assertThat(single.node(0).propose(SessionStateMachine.closing(session)))
+          .succeedsWithin(TIMEOUT);
       assertThat(bank.account.sync().deposit(3)).isEqualTo(4);
       bank.objects.close();
     }

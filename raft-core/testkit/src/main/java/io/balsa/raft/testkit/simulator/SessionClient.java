@@ -47,7 +47,7 @@ final class SessionClient<R> implements RaftSession.Timer {
   private final boolean stalls;
 
   private @Nullable RaftSession<R> session;
-  private boolean opening;
+  private CompletableFuture<?> opening = CompletableFuture.completedFuture(null);
   private boolean stopped;
   private long clockError;
   private int pendingWork;
@@ -73,11 +73,13 @@ final class SessionClient<R> implements RaftSession.Timer {
   void stop() {
     stopped = true;
     stalledUntil = 0;
+    opening.cancel(
+        false); // With a stopped clock, the client would wait forever for room in the table.
     endSession();
   }
 
   boolean isIdle() {
-    return pendingWork == 0 && !opening && (session == null || session.ended().isDone());
+    return pendingWork == 0 && (session == null || session.ended().isDone());
   }
 
   private void scheduleNext() {
@@ -110,18 +112,11 @@ final class SessionClient<R> implements RaftSession.Timer {
   }
 
   private void open() {
-    if (!opening) {
-      opening = true;
-      var unused =
-          RaftSession.open(this::proposeAnywhere, limits, this)
-              .whenComplete(
-                  (opened, failure) -> {
-                    opening = false;
-                    session = opened;
-                    if (stopped) {
-                      endSession();
-                    }
-                  });
+    if (opening.isDone()) {
+      CompletableFuture<RaftSession<R>> opened =
+          RaftSession.open(this::proposeAnywhere, limits, this);
+      opening = opened;
+      var unused = opened.thenAccept(open -> session = open);
     }
   }
 

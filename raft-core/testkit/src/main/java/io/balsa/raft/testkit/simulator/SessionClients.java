@@ -87,10 +87,10 @@ final class SessionClients {
     }
   }
 
-  /** Returns limits that are tight enough for sessions to expire, to be evicted, and to lose old results. */
+  /** Returns limits that are tight enough for sessions to expire, to wait for room, and to lose old results. */
   private SessionLimits limits(SplittableRandom random) {
     long ttlNanos = simulation.swarm().electionNanos * (2 + random.nextInt(6));
-    int sessionsMax = 1 + random.nextInt(2 * CLIENTS_MAX);
+    int sessionsMax = 1 + random.nextInt(8 * CLIENTS_MAX);
     return new SessionLimits(
         Duration.ofNanos(ttlNanos),
         sessionsMax,

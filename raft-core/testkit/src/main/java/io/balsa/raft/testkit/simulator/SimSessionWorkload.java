@@ -38,8 +38,8 @@ public interface SimSessionWorkload<S extends StateMachine<SessionResult<R>>, R>
    * Checks the state after each entry of the log. To fail the run, throw an exception, for example with an assertion of
    * AssertJ or JUnit. By default, accepts every state.
    *
-   * @param openSessions the ids of the sessions that haven't ended at this entry. A session ends when it is closed, expires,
-   *     or is evicted in favour of newer ones
+   * @param openSessions the ids of the sessions that haven't ended at this entry. A session ends when it is closed or
+   *     expires
    */
   default void check(S stateMachine, SortedSet<Long> openSessions) {}
 

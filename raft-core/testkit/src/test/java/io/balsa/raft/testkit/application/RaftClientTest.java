@@ -3,6 +3,7 @@ package io.balsa.raft.testkit.application;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
@@ -18,6 +19,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
+import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
@@ -219,6 +221,52 @@ final class RaftClientTest {
       runtime.join(node("a").propose(SessionStateMachine.closing(id)));
     }
     assertThat(draw()).isEqualTo(2);
+  }
+
+  @Test
+  void clientCannotCloseAnotherSession() {
+    start("a");
+    RaftSession<Long> victim = runtime.join(group.openSession());
+    assertThat(runtime.join(group.proposeOnce(SessionStateMachine.closing(victim.id()))))
+        .isInstanceOf(Outcome.Refused.class);
+    assertThat(runtime.join(victim.propose(DRAW))).isEqualTo(2);
+  }
+
+  @Test
+  void fastClockOfClientExpiresNoSession() {
+    start("a");
+    RaftSession<Long> victim = runtime.join(group.openSession());
+    RaftSession.Timer fast =
+        new RaftSession.Timer() {
+          private long now;
+
+          @Override
+          public long nanoTime() {
+            return now += Duration.ofSeconds(2).toNanos();
+          }
+
+          @Override
+          public void after(long nanos, Runnable task) {}
+        };
+    RaftSession<Long> hasty =
+        runtime.join(RaftSession.open(group::proposeOnce, SessionLimits.DEFAULT, fast));
+    for (int i = 0; i < 50; i++) {
+      runtime.join(hasty.propose(DRAW));
+    }
+    assertThat(runtime.join(victim.propose(DRAW))).isEqualTo(52);
+  }
+
+  @Test
+  void abandonedSessionOfClientExpires() {
+    start("a");
+    RaftSession<Long> abandoned = runtime.join(group.openSession());
+    abandoned.abandon();
+    runtime.join(group.openSession());
+    runtime.advance(Duration.ofSeconds(80));
+    assertThat(runtime.join(node("a").propose(SessionStateMachine.closing(abandoned.id()))))
+        .isInstanceOfSatisfying(
+            Outcome.Committed.class,
+            committed -> assertThat(committed.result()).isInstanceOf(SessionResult.Expired.class));
   }
 
   @Test
