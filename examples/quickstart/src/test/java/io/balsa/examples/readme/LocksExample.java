@@ -3,19 +3,12 @@ package io.balsa.examples.readme;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.client.ClientService;
 import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.recipes.FencedLock;
 import io.balsa.raft.recipes.LeaderElection;
 import io.balsa.raft.recipes.LockHold;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.raft.recipes.ReplicatedObjects;
 import io.balsa.raft.transport.netty.NettyDialer;
-import io.balsa.raft.transport.netty.NettyTransport;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -32,22 +25,6 @@ abstract class LocksExample {
   abstract void ship(long id, long token);
 
   abstract void export(long token);
-
-  RaftNode<?> start(NodeId self, Map<NodeId, InetSocketAddress> peers, Path data) {
-    // example:locks-member
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedLocks locks = objects.addLocks("locks");
-    RaftNode<?> node =
-        objects.start(
-            RaftNode.builder(self, objects)
-                .initialVoters(peers.keySet())
-                .transport(NettyTransport.between(self, peers))
-                .logStore(FileLogStore.at(data.resolve("log")))
-                .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots"))));
-    // example:end
-    use(locks);
-    return node;
-  }
 
   void lock(ReplicatedLocks locks, long id) throws InterruptedException {
     // example:locks-lock

@@ -50,7 +50,6 @@ class ReadmeTest {
     "order-api, main/java/io/balsa/examples/readme/OrdersExample.java",
     "memory-node, test/java/io/balsa/examples/readme/OrdersTest.java",
     "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
-    "locks-member, " + LOCKS,
     "locks-lock, " + LOCKS,
     "locks-semaphore, " + LOCKS,
     "locks-election, " + LOCKS,

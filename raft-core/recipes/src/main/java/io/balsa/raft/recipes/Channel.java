@@ -3,6 +3,7 @@ package io.balsa.raft.recipes;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -26,4 +27,10 @@ interface Channel {
 
   /** Throws an {@link IllegalStateException} inside a command or a query, because each replica would repeat the call. */
   void requireOutsideOfObjects(String call);
+
+  /** A state machine that knows which long polls its changes concern. Otherwise, a member repeats all of them after each batch. */
+  interface SelectiveWakeUp {
+    /** Returns the queries whose callers should wake up, since the last call. Called on the apply thread, also after a restore. */
+    Collection<Bytes> takeChangedQueries();
+  }
 }

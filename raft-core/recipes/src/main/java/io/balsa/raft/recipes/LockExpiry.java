@@ -1,47 +1,55 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.recipes.LockState.Ticket;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.recipes.wire.LocksWire;
+import io.balsa.raft.recipes.wire.LocksWire.Expire;
+import io.balsa.raft.recipes.wire.LocksWire.Lease;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Expires the tickets that this member has seen unchanged for their TTL. All members count, so that a new leader needn't
- * start again. The command names versions, so a stale replica can't expire a renewed ticket. Runs on one lane.
+ * Expires the leases that this member has seen unchanged for their TTL. All members count, so that a new leader needn't
+ * start again. The command names the state of each lease, so a stale replica can't expire a renewed one. Runs on one lane.
  */
 final class LockExpiry {
-  private static final int VERSIONS_PER_COMMAND_MAX = 4096;
+  private static final int LEASES_PER_COMMAND_MAX = 512;
 
-  private final ReplicatedObject<LockOperations> object;
-  private final LockState state;
+  private final Channel channel;
+  private final LockMachine machine;
 
-  /** The age of each version. It adds up ticks, so a pause or a jump of the clock counts as one tick. */
-  private Map<Long, Duration> ages = Map.of();
+  /** The age of each state. It adds up ticks, so a pause or a jump of the clock counts as one tick. */
+  private Map<Lease, Duration> ages = Map.of();
 
   private CompletableFuture<?> command = CompletableFuture.completedFuture(null);
 
-  LockExpiry(ReplicatedObject<LockOperations> object, LockState state) {
-    this.object = object;
-    this.state = state;
+  LockExpiry(Channel channel, LockMachine machine) {
+    this.channel = channel;
+    this.machine = machine;
   }
 
-  void onTick(Duration tick, boolean isLeader) {
-    Map<Long, Duration> before = ages;
+  void onTick(Duration tick, NodeStatus status) {
+    Map<Lease, Duration> before = ages;
     ages = new HashMap<>();
-    SortedSet<Long> expired = new TreeSet<>();
-    for (Ticket ticket : state.tickets()) {
-      Duration known = before.get(ticket.version());
+    Expire.Builder expired = Expire.newBuilder();
+    for (Lease lease : machine.leases()) {
+      Duration known = before.get(lease);
       Duration age = known == null ? Duration.ZERO : known.plus(tick);
-      ages.put(ticket.version(), age);
-      if (age.compareTo(ticket.request().ttl()) >= 0 && expired.size() < VERSIONS_PER_COMMAND_MAX) {
-        expired.add(ticket.version());
+      ages.put(lease, age);
+      if (age.toNanos() >= lease.getTtlNanos()
+          && expired.getLeasesCount() < LEASES_PER_COMMAND_MAX) {
+        expired.addLeases(lease);
       }
     }
-    if (isLeader && !expired.isEmpty() && command.isDone()) {
-      command = object.runAsync(on -> on.expire(expired));
+    // Any command starts the barrier of a new epoch, which shouldn't wait for the first request.
+    boolean isNewEpoch = new EntryId(status.term(), 0).epoch() != machine.epoch();
+    if (status.isLeader() && (isNewEpoch || expired.getLeasesCount() > 0) && command.isDone()) {
+      command =
+          channel.propose(
+              LockMachine.encode(LocksWire.Command.newBuilder().setExpire(expired).build()),
+              LockMachine.TRUST_MAX);
     }
   }
 }

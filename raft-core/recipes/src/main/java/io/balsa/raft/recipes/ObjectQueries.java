@@ -7,11 +7,9 @@ import io.balsa.raft.recipes.format.ValueInput;
 import io.balsa.raft.recipes.format.ValueOutput;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,9 +23,7 @@ final class ObjectQueries {
   static final Bytes SCHEMA = Bytes.EMPTY;
   static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
-  private record Poll(String name, Runnable check) {}
-
-  private final Set<Poll> polls = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Map<String, LongPolls> polls = new ConcurrentHashMap<>();
 
   static Bytes encode(
       Bytes known,
@@ -74,30 +70,28 @@ final class ObjectQueries {
     Bytes known = Bytes.wrap(in.readBlock());
     long waitNanos = Math.min(in.readUnsigned(), WAIT_MAX.toNanos());
     String name = in.readText();
-    Supplier<Bytes> read = decode(machine, name, in);
+    Bytes key = machine.hosts(name) ? Bytes.wrap(in.readBlock()) : Bytes.EMPTY;
+    Supplier<Bytes> read =
+        machine.hosts(name) ? () -> machine.query(name, key) : decode(machine, name, in);
     if (waitNanos == 0) {
       return answer.complete(read.get());
     }
-    Poll poll = new Poll(name, () -> check(read, known, answer));
-    poll.check().run();
+    Runnable poll = () -> check(read, known, answer);
+    poll.run();
     if (!answer.isDone()) {
-      polls.add(poll);
+      polls(name).add(key, poll);
       RaftRuntime.Timer timer = member.clock().after(waitNanos, () -> answer.complete(known));
       var unused =
           answer.whenComplete(
               (result, failure) -> {
                 timer.cancel();
-                polls.remove(poll);
+                polls(name).remove(key, poll);
               });
     }
     return answer.isDone();
   }
 
   private static Supplier<Bytes> decode(ObjectsMachine machine, String name, ValueInput in) {
-    if (machine.hosts(name)) {
-      Bytes query = Bytes.wrap(in.readBlock());
-      return () -> machine.query(name, query);
-    }
     ObjectState<?> object = machine.object(name);
     String signature = in.readText();
     if (signature.isEmpty()) {
@@ -121,10 +115,10 @@ final class ObjectQueries {
 
   /** Called on the apply thread. */
   void onChange(String name) {
-    for (Poll poll : List.copyOf(polls)) {
-      if (poll.name().equals(name)) {
-        poll.check().run();
-      }
-    }
+    polls(name).all().forEach(Runnable::run);
+  }
+
+  LongPolls polls(String name) {
+    return polls.computeIfAbsent(name, key -> new LongPolls());
   }
 }

@@ -25,6 +25,11 @@ final class ObjectsClock {
     return runtime.nanoTime();
   }
 
+  /** Runs the task on the lane of the timers, after those that were submitted earlier. */
+  void execute(Runnable task) {
+    lane.execute(task);
+  }
+
   /** Runs the task after the delay, unless the node stops first. */
   RaftRuntime.Timer after(long nanos, Runnable task) {
     return lane.schedule(Duration.ofNanos(Math.max(0, nanos)), task);

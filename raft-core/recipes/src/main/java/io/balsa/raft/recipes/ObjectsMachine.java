@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the commands of all replicated objects. The result of a command is an encoded {@link Reply}. */
@@ -106,7 +107,13 @@ final class ObjectsMachine implements StateMachine.Timed<Bytes>, SessionListener
 
   /** Answers the long polls of the state machines that may have changed. */
   void publishChanges() {
-    changed.forEach(queries::onChange);
+    for (String name : changed) {
+      if (machine(name) instanceof Channel.SelectiveWakeUp selective) {
+        queries.polls(name).of(selective.takeChangedQueries()).forEach(Runnable::run);
+      } else {
+        queries.onChange(name);
+      }
+    }
     changed.clear();
   }
 
@@ -318,7 +325,11 @@ final class ObjectsMachine implements StateMachine.Timed<Bytes>, SessionListener
 
   @Override
   public String describeState() {
-    return objects.values().stream().map(ObjectState::describe).collect(Collectors.joining("; "));
+    return Stream.concat(
+            objects.values().stream().map(ObjectState::describe),
+            machines.entrySet().stream()
+                .map(each -> each.getKey() + ": " + each.getValue().describeState()))
+        .collect(Collectors.joining("; "));
   }
 
   @Override

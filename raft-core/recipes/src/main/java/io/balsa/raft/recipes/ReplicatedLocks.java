@@ -1,24 +1,18 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.recipes.LockOperations.Request;
-import io.balsa.raft.session.SessionException;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.recipes.wire.LocksWire;
+import io.balsa.raft.recipes.wire.LocksWire.Leader;
+import io.balsa.raft.recipes.wire.LocksWire.Request;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.random.RandomGenerator;
 
 /**
  * Fair locks, semaphores and elections, which share one space of names; see {@link ReplicatedObjects#addLocks}. A name
- * needs no declaration, and occupies memory only while it is in use. Thread-safe; no method blocks.
+ * has at most 1,024 characters, needs no declaration, and occupies memory only while it is in use. Thread-safe; no method blocks.
  *
  * <pre>{@code
  * try (LockHold hold = locks.acquire("order-17").join()) {
@@ -27,31 +21,40 @@ import java.util.random.RandomGenerator;
  * }</pre>
  *
  * <p>Holds are delivered on a pool of threads that doesn't renew the leases. The futures fail like those of
- * {@link ReplicatedObject}, but outlast elections and expired sessions. To give up waiting, cancel the future.
+ * {@link ReplicatedObject}, but outlast elections and expired sessions. They fail with an
+ * {@link IllegalStateException} if this process has a million holders and waiters, or the group about two million. To give
+ * up waiting, cancel the future.
  */
 public final class ReplicatedLocks {
   private static final int TICKS_PER_TTL = 16;
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
-  private final ReplicatedObject<LockOperations> object;
-  private final LockState state;
+  final LockClient client;
+  private final LockMachine replica;
   private final Duration ttl;
-  private final Set<LockHold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
-  private final Map<FencedLock.Owner, FencedLock.Entry> entries = new ConcurrentHashMap<>();
 
-  /** The releases in flight, by name. A new request waits for them, or it could find the lock still taken. */
-  private final Map<String, CompletableFuture<?>> releases = new ConcurrentHashMap<>();
-
-  private volatile boolean isClosed;
-
-  ReplicatedLocks(ReplicatedObject<LockOperations> object, LockState state, Duration ttl) {
-    this.object = object;
-    this.state = state;
+  ReplicatedLocks(LockClient client, LockMachine replica, Duration ttl) {
+    if (ttl.compareTo(LockMachine.TTL_MIN) < 0 || ttl.compareTo(LockMachine.TTL_MAX) > 0) {
+      throw new InvalidConfigException("the TTL of locks must be 100 ms to 1 day, but was " + ttl);
+    }
+    this.client = client;
+    this.replica = replica;
     this.ttl = ttl;
+  }
+
+  /**
+   * Returns the same locks with another TTL for what is acquired through the result. A thread that enters a
+   * {@link FencedLock} again keeps the TTL of its first entry.
+   *
+   * @throws InvalidConfigException unless the TTL is between 100 ms and a day
+   */
+  public ReplicatedLocks withTtl(Duration value) {
+    return new ReplicatedLocks(client, replica, value);
   }
 
   /** Returns a lock for blocking calls, which belongs to a thread and is reentrant. There is no need to cache it. */
   public FencedLock get(String name) {
-    return new FencedLock(this, name, entries);
+    return new FencedLock(this, name, client.entries);
   }
 
   /** Waits for a lock without a time limit. Not reentrant: each call is another contender. */
@@ -61,7 +64,7 @@ public final class ReplicatedLocks {
 
   /**
    * Like {@link #acquire}, but the result is empty after the timeout, which can be zero. The group is asked at least once,
-   * and has a quarter of the TTL to answer even if the timeout is shorter.
+   * and has a quarter of the TTL, at most 15 s, to answer even if the timeout is shorter.
    */
   public CompletableFuture<Optional<LockHold>> tryAcquire(String name, Duration timeout) {
     return tryAcquirePermit(name, 1, timeout);
@@ -108,7 +111,7 @@ public final class ReplicatedLocks {
     LeaderElection election =
         new LeaderElection(
             name,
-            object.connection(),
+            client.channel.connection(),
             () -> request(name, 1, candidate, TimeLimit.NONE),
             onElected);
     election.campaign();
@@ -117,53 +120,41 @@ public final class ReplicatedLocks {
 
   /** Returns the candidate that has won an election. Linearizable, but a crashed leader remains until its lease expires. */
   public CompletableFuture<Optional<String>> leader(String name) {
-    return object.async(on -> on.leader(name));
+    var query = LocksWire.Query.newBuilder().setElection(name).build();
+    return client
+        .channel
+        .query(ReadMode.LINEARIZABLE, LockMachine.encode(query), QUERY_TIMEOUT)
+        .thenApply(
+            answer ->
+                Optional.of(LockMachine.decode(Leader.parser(), answer))
+                    .filter(Leader::hasCandidate)
+                    .map(Leader::getCandidate));
   }
 
   private LockHold request(String name, int permits, String candidate, Duration timeout) {
     if (permits < 1) {
       throw new IllegalArgumentException("permits must be at least 1, but was " + permits);
     }
-    object.requireOutsideOfObjects("the lock " + Objects.requireNonNull(name));
-    RandomGenerator random = object.connection().runtime().secureRandom();
-    UUID id = new UUID(random.nextLong(), random.nextLong());
-    LockHold hold = new LockHold(object, new Request(id, name, permits, ttl, candidate), timeout);
-    var unused = hold.ended.thenRun(() -> onEnded(name, hold));
-    holds.add(hold);
-    if (isClosed) {
-      hold.end(new SessionException(SessionException.Reason.CLOSED, false));
+    int chars = Math.max(name.length(), candidate.length());
+    if (chars > LockMachine.TEXT_CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "a name or candidate has %s characters, but at most %s are allowed"
+              .formatted(chars, LockMachine.TEXT_CHARS_MAX));
     }
-    hold.start(releases.getOrDefault(name, CompletableFuture.completedFuture(null)));
-    return hold;
+    client.channel.requireOutsideOfObjects("the lock " + name);
+    return client.request(
+        Request.newBuilder().setName(name).setPermits(permits).setCandidate(candidate),
+        ttl,
+        timeout);
   }
 
-  private void onEnded(String name, LockHold hold) {
-    CompletableFuture<?> all = releases.merge(name, hold.released, CompletableFuture::allOf);
-    var unused = all.thenRun(() -> releases.remove(name, all));
-    var unusedRemoval = hold.released.thenRun(() -> holds.remove(hold));
-  }
-
+  /** Ends the holds with the connection. A member also starts to expire the leases of its replica. */
   void onConnected(Connection connection) {
-    var unused = connection.stopped().whenComplete((done, failure) -> close());
+    var unused = connection.stopped().whenComplete((done, failure) -> client.abandon());
     if (connection instanceof MemberConnection member) {
-      LockExpiry expiry = new LockExpiry(object, state);
-      Duration tick = ttl.dividedBy(TICKS_PER_TTL);
-      member.clock().repeat(tick, () -> expiry.onTick(tick, member.node().status().isLeader()));
+      LockExpiry expiry = new LockExpiry(client.channel, replica);
+      Duration tick = Duration.ofNanos(LockLease.trustNanos(ttl) / TICKS_PER_TTL);
+      member.clock().repeat(tick, () -> expiry.onTick(tick, member.node().status()));
     }
-  }
-
-  /** Ends all holds, and refuses new ones. */
-  void close() {
-    isClosed = true;
-    List.copyOf(holds)
-        .forEach(hold -> hold.end(new SessionException(SessionException.Reason.CLOSED, false)));
-  }
-
-  /** Returns a future that completes when the current holds are released. */
-  CompletableFuture<Void> released() {
-    return CompletableFuture.allOf(
-        List.copyOf(holds).stream()
-            .map(hold -> hold.released)
-            .toArray(CompletableFuture<?>[]::new));
   }
 }

@@ -145,15 +145,13 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
    * Adds locks, semaphores and elections.
    *
    * @param ttl how long the locks of this process remain taken after it has crashed. A holder keeps its lock through an
-   *     outage of half this time
+   *     outage of half this time, at most 30 seconds
    * @throws InvalidConfigException unless the TTL is between 100 ms and a day
    */
   public ReplicatedLocks addLocks(String name, Duration ttl) {
-    if (ttl.compareTo(Duration.ofMillis(100)) < 0 || ttl.compareTo(Duration.ofDays(1)) > 0) {
-      throw new InvalidConfigException("the TTL of locks must be 100 ms to 1 day, but was " + ttl);
-    }
-    LockState state = new LockState();
-    ReplicatedLocks added = new ReplicatedLocks(add(name, LockOperations.class, state), state, ttl);
+    LockMachine replica = new LockMachine(LockMachine.BYTES_MAX);
+    ReplicatedLocks added =
+        new ReplicatedLocks(new LockClient(addMachine(name, replica)), replica, ttl);
     locks.add(added);
     return added;
   }
@@ -387,10 +385,10 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
       try {
         new Shutdown(open).run(workers, locks);
       } catch (InterruptedException e) {
-        locks.forEach(ReplicatedLocks::close);
         var unused = open.close();
         Thread.currentThread().interrupt();
       }
+      locks.forEach(each -> each.client.abandon());
       open.listenerLane().shutdown();
     }
   }

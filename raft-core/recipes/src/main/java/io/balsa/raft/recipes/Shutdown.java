@@ -48,10 +48,9 @@ final class Shutdown {
         others.forEach(Worker::reportIfRunning);
       }
     }
-    locks.forEach(ReplicatedLocks::close);
     CompletableFuture<?> released =
         CompletableFuture.allOf(
-            locks.stream().map(ReplicatedLocks::released).toArray(CompletableFuture<?>[]::new));
+            locks.stream().map(each -> each.client.close()).toArray(CompletableFuture<?>[]::new));
     if (!isAbandoned
         && !await(
             released.thenCompose(done -> connection.close()),

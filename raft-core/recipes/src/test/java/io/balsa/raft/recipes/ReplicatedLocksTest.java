@@ -35,7 +35,6 @@ final class ReplicatedLocksTest {
   private static final class Process {
     final ReplicatedObjects objects = new ReplicatedObjects();
     final ReplicatedLocks lock = objects.addLocks("lock", Duration.ofHours(1));
-    final LockState state = (LockState) objects.get("lock", LockOperations.class).state().object();
     final ReplicatedMap<String, String> map = objects.addMap("map", String.class, String.class);
     final ReplicatedObject<Runnable> faulty = objects.add("faulty", Runnable.class, new Faulty());
 
@@ -92,7 +91,7 @@ final class ReplicatedLocksTest {
   void lockIsAcquiredAlthoughResultWasEvicted() throws Exception {
     group.network().cutOneWay(leader.id(), follower.id());
     CompletableFuture<LockHold> acquired = follower.lock.acquire("a");
-    while (leader.state.tickets().isEmpty()) {
+    while (get(leader.lock.leader("a")).isEmpty()) {
       get(leader.map.put("k", ""));
     }
     group.network().heal();
@@ -131,7 +130,7 @@ final class ReplicatedLocksTest {
   void ticketOfCallThatWasCancelledInFlightIsReleased() throws Exception {
     group.network().cutOneWay(leader.id(), follower.id());
     CompletableFuture<LockHold> acquired = follower.lock.acquire("a");
-    while (leader.state.tickets().isEmpty()) {
+    while (get(leader.lock.leader("a")).isEmpty()) {
       get(leader.map.put("k", ""));
     }
     assertThat(acquired.cancel(false)).isTrue();
@@ -178,7 +177,7 @@ final class ReplicatedLocksTest {
     assertThat(isShared).isFalse();
     lock.unlock();
     assertThatThrownBy(lock::unlock).hasMessageContaining("doesn't hold");
-    assertThat(follower.state.save().queues()).isEmpty();
+    assertThat(get(leader.lock.leader("a"))).isEmpty();
 
     assertThat(lock.tryLock()).isTrue();
     assertThat(lock.token()).isGreaterThan(token);

@@ -304,7 +304,7 @@ final class RareCallsTest {
     assertThat(connected).isCompletedExceptionally();
     runtime.join(a.addMember(B, "b"));
     runtime.advance(MINUTE);
-    assertThat(runtime.join(lock.acquire("a")).token()).isOne();
+    assertThat(runtime.join(lock.acquire("a")).isValid()).isTrue();
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {

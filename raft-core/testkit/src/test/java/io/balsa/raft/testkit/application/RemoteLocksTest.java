@@ -25,6 +25,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +38,7 @@ final class RemoteLocksTest {
   private final MemoryNetwork network = new MemoryNetwork(runtime);
   private final ReplicatedObjects member = new ReplicatedObjects();
   private final ReplicatedLocks locks = member.addLocks("locks");
+  private LongSupplier entries = () -> 0;
   private final Client a = new Client();
   private final Client b = new Client();
 
@@ -69,6 +72,7 @@ final class RemoteLocksTest {
             .snapshotStore(new MemorySnapshotStore())
             .start()
             .openGroup(GroupId.DEFAULT, member, Membership.ofVoters(List.of(id)));
+    entries = () -> node.status().lastIndex();
     runtime.join(member.connect(node));
     member.serve(ClientService.on(node.transport()));
     runtime.join(a.objects.connect(a.client));
@@ -87,6 +91,52 @@ final class RemoteLocksTest {
     runtime.advance(Duration.ofMillis(10));
     assertThat(second).isCompletedWithValueMatching(hold -> hold.token() > first.token());
     assertThat(first.lost()).isNotDone();
+  }
+
+  @Test
+  void waitersCostNoEntriesAndNoRequests() {
+    LockHold first = runtime.join(a.locks.acquire("hot"));
+    var waiters = Stream.generate(() -> b.locks.acquire("hot")).limit(500).toList();
+    runtime.advance(ofSeconds(1));
+    long before = entries.getAsLong();
+    b.requests = 0;
+    runtime.advance(ofSeconds(15));
+    runtime.join(runtime.join(b.locks.tryAcquire("other", ZERO)).orElseThrow().release());
+    assertThat(entries.getAsLong() - before).isLessThan(20);
+    assertThat(b.requests).isLessThan(20);
+
+    first.close();
+    runtime.join(waiters.get(0)).close();
+    runtime.advance(Duration.ofMillis(10));
+    assertThat(waiters.stream().filter(CompletableFuture::isDone))
+        .containsExactlyElementsOf(waiters.subList(0, 2));
+  }
+
+  @Test
+  void waiterOutlastsItsLease() {
+    LockHold first = runtime.join(a.locks.acquire("x"));
+    var second = b.locks.acquire("x");
+    runtime.advance(ofSeconds(1));
+    b.isCut = true;
+    runtime.advance(ofSeconds(20));
+    b.isCut = false;
+    first.close();
+    assertThat(runtime.await(second, ofSeconds(5))).isTrue();
+    assertThat(second.join().isValid()).isTrue();
+  }
+
+  /** Otherwise, the other holds of the process would keep the lease, and with it the lock. */
+  @Test
+  void blockedCallbackDoesNotKeepALostLock() {
+    LockHold other = runtime.join(a.locks.acquire("other"));
+    List<LockHold> terms = new ArrayList<>();
+    LeaderElection election = a.locks.elect("x", "a", terms::add);
+    runtime.advance(ofSeconds(1));
+    var blocked =
+        terms.get(0).lost().thenApply(lost -> runtime.await(b.locks.acquire("x"), ofSeconds(20)));
+    election.close();
+    assertThat(blocked).isCompletedWithValue(true);
+    assertThat(other.isValid()).isTrue();
   }
 
   @Test
