@@ -17,6 +17,8 @@
   <properties>
     <publishing.skip>false</publishing.skip>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <spring-integration-6.version>6.5.10</spring-integration-6.version>
+    <spring-integration-7.version>7.2.0</spring-integration-7.version>
     <!-- As in an application, Spring Boot determines the version of Netty, which is 4.1. -->
     <enforcer.skip>true</enforcer.skip>
   </properties>
@@ -70,7 +72,15 @@
     <dependency>
       <groupId>org.springframework.integration</groupId>
       <artifactId>spring-integration-core</artifactId>
+      <!-- The version of Spring Boot 4, for DistributedLock. The tests with Spring Boot 3 replace it. -->
+      <version>${spring-integration-7.version}</version>
       <optional>true</optional>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
@@ -96,6 +106,11 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-testkit</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 
@@ -128,7 +143,15 @@
             <configuration>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.integration</groupId>
+                  <artifactId>spring-integration-core</artifactId>
+                  <version>${spring-integration-6.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
             </configuration>
           </execution>
           <execution>
@@ -179,7 +202,7 @@
                 <additionalClasspathDependency>
                   <groupId>org.springframework.integration</groupId>
                   <artifactId>spring-integration-core</artifactId>
-                  <version>7.2.0</version>
+                  <version>${spring-integration-7.version}</version>
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>
                   <groupId>net.javacrumbs.shedlock</groupId>

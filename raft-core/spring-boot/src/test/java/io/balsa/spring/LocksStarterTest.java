@@ -41,6 +41,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /** A member and a client, neither with a state machine of its own. The build runs the test with Spring Boot 3 and 4. */
 @Timeout(120)
+@SuppressWarnings("rawtypes") // LockRegistry has no type parameter with Spring Boot 3.
 final class LocksStarterTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
@@ -124,10 +125,10 @@ final class LocksStarterTest {
 
   private static void assertLocksExclude(Service first, Service second) throws Exception {
     assertThatIllegalArgumentException().isThrownBy(() -> first.registry.obtain(new byte[] {7}));
-    assertThat(first.registry.executeLocked(7, () -> second.registry.obtain("7").tryLock()))
-        .isFalse();
-    assertThat(second.registry.executeLocked("7", () -> first.registry.obtain(7).tryLock()))
-        .isFalse();
+    LockRegistry<?> one = first.registry;
+    LockRegistry<?> other = second.registry;
+    assertThat(one.executeLocked(7, () -> other.obtain("7").tryLock())).isFalse();
+    assertThat(other.executeLocked("7", () -> one.obtain(7).tryLock())).isFalse();
   }
 
   private static void assertJobsExclude(Service first, Service second) {
