@@ -78,6 +78,7 @@
     <gson.version>2.14.0</gson.version>
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <jackson.version>2.21.4</jackson.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jacoco.version>0.8.14</jacoco.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -214,6 +215,13 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-bom</artifactId>
         <version>${protobuf.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

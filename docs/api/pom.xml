@@ -90,12 +90,6 @@
                 </resource>
                 <resource>
                   <directory>../../raft-core/recipes/src/main/java</directory>
-                  <excludes>
-                    <exclude>io/balsa/raft/recipes/format/*Shape*.java</exclude>
-                    <exclude>io/balsa/raft/recipes/format/Schema.java</exclude>
-                    <exclude>io/balsa/raft/recipes/format/ValueInput.java</exclude>
-                    <exclude>io/balsa/raft/recipes/format/ValueOutput.java</exclude>
-                  </excludes>
                 </resource>
                 <resource>
                   <directory>../../raft-core/testkit/src/main/java</directory>

@@ -88,12 +88,6 @@
       <version>${shedlock.version}</version>
       <optional>true</optional>
     </dependency>
-    <!-- Annotations of Spring Boot's health classes, without which the compiler warns. -->
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-annotations</artifactId>
-      <scope>provided</scope>
-    </dependency>
     <!-- Only to compile the health indicator for Spring Boot 4. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>

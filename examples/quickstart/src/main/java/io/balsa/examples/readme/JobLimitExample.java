@@ -19,11 +19,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** A time limit for the jobs of {@link JobQueueExample}. docs/library/replicated-objects.md contains the code between the markers. */
+/** A time limit for the jobs of {@link JobQueueExample}. */
 public final class JobLimitExample {
   private JobLimitExample() {}
 
-  // example:job-limit
   /** Takes jobs back that run for longer than the limit. Call this method on every node. */
   public static LeaderTask limitJobs(
       RaftNode<?> node, ReplicatedObject<JobQueue> queue, Duration limit) {
@@ -55,9 +54,6 @@ public final class JobLimitExample {
     }
   }
 
-  // example:end
-
-  // example:job-timeout
   /** Interrupts the handler if it takes longer than the limit. Pass the result to a {@code JobNode}. */
   public static Consumer<String> withLimit(Duration limit, Consumer<String> handler) {
     ExecutorService threads = Executors.newCachedThreadPool();
@@ -70,5 +66,4 @@ public final class JobLimitExample {
       }
     };
   }
-  // example:end
 }

@@ -25,11 +25,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** A replicated job queue. docs/library/replicated-objects.md contains the code between the markers. */
+/** A replicated job queue. */
 public final class JobQueueExample {
   private JobQueueExample() {}
 
-  // example:job-queue
   /**
    * A job.
    *
@@ -145,9 +144,6 @@ public final class JobQueueExample {
     }
   }
 
-  // example:end
-
-  // example:job-node
   /** A process that adds jobs and works on them. Start one on every node. */
   public static final class JobNode {
     public final RaftNode<?> node;
@@ -217,6 +213,4 @@ public final class JobQueueExample {
     ClientService.on(jobs.node.transport())
         .administration(AdminService.of(jobs.node, certificate -> true));
   }
-
-  // example:end
 }

@@ -62,7 +62,6 @@ public final class OrdersExample {
 
   // example:end
 
-  // example:order-api
   /** Serves {@code POST /orders/KEY}. If a client gets no answer, it repeats the request, also on another node. */
   public static HttpServer serve(
       RaftNode<?> node, ReplicatedObject<Orders> orders, InetSocketAddress address)
@@ -92,5 +91,4 @@ public final class OrdersExample {
     server.start();
     return server;
   }
-  // example:end
 }

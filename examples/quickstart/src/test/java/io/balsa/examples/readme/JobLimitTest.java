@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the time limit of docs/library/replicated-objects.md. */
+/** Runs {@code JobLimitExample}. */
 @Timeout(60)
 class JobLimitTest {
   private static final Duration LIMIT = Duration.ofSeconds(9);

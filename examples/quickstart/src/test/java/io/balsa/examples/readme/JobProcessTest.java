@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the processes of the job queue in docs/library/replicated-objects.md. */
+/** Runs the processes of the job queue. */
 @Timeout(180)
 class JobProcessTest {
   /** Ended by SIGTERM. */

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the job queue of docs/library/replicated-objects.md. The page contains the code between the markers. */
+/** Runs the job queue. docs/library/testing.md contains the code between the markers. */
 @Timeout(120)
 class JobQueueTest {
 

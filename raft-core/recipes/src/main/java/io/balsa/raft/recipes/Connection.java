@@ -56,7 +56,7 @@ abstract class Connection {
 
   abstract CompletableFuture<RaftSession<Bytes>> newSession();
 
-  /** Compares this version of the application with the group's, before the session is used. */
+  /** Tells the group who owns the session, before the session is used. */
   abstract CompletableFuture<?> declare(RaftSession<Bytes> opened);
 
   abstract CompletableFuture<Outcome<SessionResult<Bytes>>> proposeOnce(Bytes command);
@@ -66,6 +66,14 @@ abstract class Connection {
 
   /** Describes why a call may have timed out. */
   abstract String situation();
+
+  /** Returns whether this process is a member. */
+  abstract boolean hasReplica();
+
+  /** Returns the cheapest mode whose queries see all changes that this process was told about. */
+  ReadMode observingMode() {
+    return hasReplica() ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
+  }
 
   void open() {
     openSession();

@@ -1,26 +1,28 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.model.Bytes;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 
-/** The operations of a replicated map. The methods return the previous value. */
-interface MapOperations {
-  Optional<Bytes> put(Bytes key, Bytes value);
+/** The operations of a replicated map. */
+interface MapOperations<K, V> {
+  record Entry<K, V>(K key, V value) {}
 
-  Optional<Bytes> remove(Bytes key);
+  /** Returns the previous value. */
+  Optional<V> put(K key, V value);
 
-  /** Replaces the value if it is the expected one; an empty value stands for an absent key. */
-  boolean replace(Bytes key, Optional<Bytes> expected, Optional<Bytes> value);
+  /** Returns the previous value. */
+  Optional<V> remove(K key);
 
-  void clear();
+  boolean putIfAbsent(K key, V value);
+
+  boolean replace(K key, V expected, V value);
 
   @Query
-  Optional<Bytes> get(Bytes key);
+  Optional<V> get(K key);
 
   @Query
   int size();
 
   @Query
-  Map<Bytes, Bytes> all();
+  List<Entry<K, V>> all();
 }

@@ -1,67 +1,65 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.model.Bytes;
+import io.balsa.raft.recipes.MapOperations.Entry;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a replicated map, with encoded keys and values. Only the apply thread uses it. */
-final class MapState implements MapOperations, Savable<SortedMap<Bytes, Bytes>> {
-  private TreeMap<Bytes, Bytes> entries = new TreeMap<>();
+/**
+ * The state of a replicated map. It holds decoded keys and values, because a new version of a type can encode an equal
+ * value differently. Only the apply thread uses it.
+ */
+final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K, V>>> {
+  private Map<K, V> entries = new LinkedHashMap<>();
 
   /** Receives each changed key with its new value, which is empty if it was removed. Not part of the replicated state. */
-  private volatile @Nullable BiConsumer<Bytes, Optional<Bytes>> observer;
+  private volatile @Nullable BiConsumer<K, Optional<V>> observer;
 
-  void setObserver(BiConsumer<Bytes, Optional<Bytes>> newObserver) {
+  void setObserver(BiConsumer<K, Optional<V>> newObserver) {
     if (observer != null) {
       throw new IllegalStateException("the map already has a listener");
     }
     observer = newObserver;
   }
 
-  private void onChange(Bytes key, Optional<Bytes> value) {
-    BiConsumer<Bytes, Optional<Bytes>> current = observer;
+  private void onChange(K key) {
+    BiConsumer<K, Optional<V>> current = observer;
     if (current != null) {
-      current.accept(key, value);
+      current.accept(key, get(key));
     }
   }
 
   @Override
-  public Optional<Bytes> put(Bytes key, Bytes value) {
-    Optional<Bytes> previous = Optional.ofNullable(entries.put(key, value));
-    onChange(key, Optional.of(value));
+  public Optional<V> put(K key, V value) {
+    Optional<V> previous = Optional.ofNullable(entries.put(key, value));
+    onChange(key);
     return previous;
   }
 
   @Override
-  public Optional<Bytes> remove(Bytes key) {
-    Optional<Bytes> previous = Optional.ofNullable(entries.remove(key));
-    if (previous.isPresent()) {
-      onChange(key, Optional.empty());
-    }
+  public Optional<V> remove(K key) {
+    Optional<V> previous = Optional.ofNullable(entries.remove(key));
+    previous.ifPresent(removed -> onChange(key));
     return previous;
   }
 
   @Override
-  public boolean replace(Bytes key, Optional<Bytes> expected, Optional<Bytes> value) {
-    if (!get(key).equals(expected)) {
-      return false;
-    }
-    var unused = value.isPresent() ? put(key, value.get()) : remove(key);
-    return true;
+  public boolean putIfAbsent(K key, V value) {
+    return !entries.containsKey(key) && put(key, value).isEmpty();
   }
 
   @Override
-  public void clear() {
-    load(new TreeMap<>());
+  public boolean replace(K key, V expected, V value) {
+    V current = entries.get(key);
+    boolean isExpected = expected.equals(current) || Values.difference(expected, current).isEmpty();
+    return isExpected && put(key, value).isPresent();
   }
 
   @Override
-  public Optional<Bytes> get(Bytes key) {
+  public Optional<V> get(K key) {
     return Optional.ofNullable(entries.get(key));
   }
 
@@ -71,30 +69,25 @@ final class MapState implements MapOperations, Savable<SortedMap<Bytes, Bytes>> 
   }
 
   @Override
-  public Map<Bytes, Bytes> all() {
-    return entries;
+  public List<Entry<K, V>> all() {
+    return entries.entrySet().stream()
+        .map(entry -> new Entry<>(entry.getKey(), entry.getValue()))
+        .toList();
   }
 
   @Override
-  public SortedMap<Bytes, Bytes> save() {
-    return new TreeMap<>(entries);
+  public List<Entry<K, V>> save() {
+    return all();
   }
 
   @Override
-  public void load(SortedMap<Bytes, Bytes> saved) {
-    TreeMap<Bytes, Bytes> before = entries;
-    entries = new TreeMap<>(saved);
-    before.forEach(
-        (key, value) -> {
-          if (!entries.containsKey(key)) {
-            onChange(key, Optional.empty());
-          }
-        });
-    entries.forEach(
-        (key, value) -> {
-          if (!Objects.equals(before.get(key), value)) {
-            onChange(key, Optional.of(value));
-          }
-        });
+  public void load(List<Entry<K, V>> saved) {
+    Map<K, V> before = entries;
+    entries = new LinkedHashMap<>();
+    saved.forEach(entry -> entries.put(entry.key(), entry.value()));
+    before.keySet().stream().filter(key -> !entries.containsKey(key)).forEach(this::onChange);
+    saved.stream()
+        .filter(entry -> Values.difference(entry.value(), before.get(entry.key())).isPresent())
+        .forEach(entry -> onChange(entry.key()));
   }
 }

@@ -5,19 +5,12 @@ import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
-/**
- * The connection of a member. After its start and after changes of the membership, it declares the schema of this version.
- * Thread-safe.
- */
+/** The connection of a member, which also ends the sessions of crashed and removed members. Thread-safe. */
 final class MemberConnection extends Connection {
   private final RaftNode<SessionResult<Bytes>> node;
   private final ObjectsMachine machine;
@@ -45,8 +38,9 @@ final class MemberConnection extends Connection {
     return machine;
   }
 
-  <V> CompletableFuture<V> query(ReadMode mode, Supplier<V> query, TimeLimit limit) {
-    return read(() -> node.query(mode, query), limit);
+  @Override
+  boolean hasReplica() {
+    return true;
   }
 
   @Override
@@ -75,14 +69,9 @@ final class MemberConnection extends Connection {
 
   @Override
   CompletableFuture<?> declare(RaftSession<Bytes> opened) {
-    return declare(opened, node.status());
-  }
-
-  private CompletableFuture<Bytes> declare(RaftSession<Bytes> to, NodeStatus status) {
-    return to.propose(
-            machine.encodeDeclaration(
-                to.id(), status.self().value(), status.isLeader(), members(status)))
-        .whenComplete((done, failure) -> closePreviousSessions(to.id()));
+    return opened
+        .propose(ObjectsMachine.encodeOwner(opened.id(), name()))
+        .whenComplete((done, failure) -> closePreviousSessions(opened.id()));
   }
 
   /** Closes the sessions of earlier processes of this node, which have crashed. */
@@ -99,33 +88,19 @@ final class MemberConnection extends Connection {
             });
   }
 
-  /**
-   * If this node is the leader, reports a new membership, because only its members must support new commands. Also closes
-   * the sessions of removed members.
-   */
+  /** If this node is the leader, closes the sessions of removed members. */
   private void onStatus(NodeStatus status) {
     if (!status.isLeader() || !isOpen()) {
       return;
-    }
-    SortedSet<String> members = members(status);
-    if (!members.equals(machine.members())) {
-      var unused = session().thenCompose(open -> declare(open, status));
     }
     machine
         .sessions()
         .forEach(
             (session, owner) -> {
-              if (!members.contains(owner)) {
+              if (status.membership().members().stream()
+                  .noneMatch(id -> id.value().equals(owner))) {
                 close(session, owner + ", which was removed");
               }
             });
-  }
-
-  private static SortedSet<String> members(NodeStatus status) {
-    SortedSet<String> members = new TreeSet<>();
-    for (NodeId member : status.membership().members()) {
-      members.add(member.value());
-    }
-    return members;
   }
 }

@@ -1,13 +1,12 @@
 package io.balsa.raft.recipes;
 
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
-import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.recipes.format.Schema;
-import io.balsa.raft.recipes.format.Shape;
-import io.balsa.raft.recipes.format.ValueInput;
-import io.balsa.raft.recipes.format.ValueOutput;
+import io.balsa.raft.recipes.wire.ObjectsWire.GroupCommand;
+import io.balsa.raft.recipes.wire.ObjectsWire.SessionOwner;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
@@ -16,159 +15,79 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the commands of all replicated objects. The result of a command is an encoded {@link Reply}. */
+/** Hosts named state machines in one group. */
 final class ObjectsMachine implements StateMachine.Timed<Bytes>, SessionListener {
   /*
-   *   call:         0 | term or 0 | session | object | command | arguments
-   *   declaration:  1 | session | node | whether it is the leader | members | schema
-   *   command:      2 | state machine | command
-   *
-   *   snapshot:     schema table and session owners | number of objects | for each: name | changes | state
+   *   snapshot:  session owners | number of used machines | for each: name | size | its snapshot
    */
-  private static final int CALL = 0;
-  private static final int DECLARATION = 1;
-  private static final int COMMAND = 2;
-
   private final SortedMap<String, StateMachine<Bytes>> machines;
-  private final SortedSet<String> changed = new TreeSet<>();
-  private final SortedMap<String, ObjectState<?>> objects;
-  private final SchemaTable schemas;
+  private final Map<String, Integer> requiredVersions;
+  private final int version;
   private final SessionOwners sessions = new SessionOwners();
   private final ObjectQueries queries = new ObjectQueries();
 
-  /** The thread that runs a method of an object; null between the methods. */
+  /**
+   * The machines that have applied a command. The others have their initial state, and older replicas may not know them,
+   * so they are neither in snapshots nor told about ended sessions.
+   */
+  private final SortedSet<String> used = new TreeSet<>();
+
+  /** The machines that may have changed since {@link #publishChanges}. */
+  private final SortedSet<String> changed = new TreeSet<>();
+
+  /** The thread that runs a command or a query; null in between. */
   private volatile @Nullable Thread running;
 
+  /** @param requiredVersions the version that all commands of a machine require, if any */
   ObjectsMachine(
-      SortedMap<String, ObjectState<?>> objects,
       SortedMap<String, StateMachine<Bytes>> machines,
-      Schema own) {
+      Map<String, Integer> requiredVersions,
+      int version) {
     this.machines = machines;
-    this.objects = objects;
-    this.schemas = new SchemaTable(own);
-  }
-
-  /**
-   * Encodes a command. Thread-safe.
-   *
-   * @param term the only term in which the command may be appended to the log, or 0
-   * @param session the session that proposes the command, or 0
-   */
-  Bytes encodeCall(
-      long term,
-      long session,
-      ObjectState<?> object,
-      Operation operation,
-      @Nullable Object @Nullable [] arguments) {
-    ValueOutput out = new ValueOutput(schemas.active());
-    out.writeByte(CALL);
-    out.writeUnsigned(term);
-    out.writeUnsigned(session);
-    out.writeText(object.name());
-    out.writeText(operation.name());
-    operation.writeArguments(arguments, out);
-    return out.toBytes();
+    this.requiredVersions = requiredVersions;
+    this.version = version;
   }
 
   static Bytes encodeCommand(String machine, Bytes command) {
-    ValueOutput out = new ValueOutput(Schema.EMPTY);
-    out.writeByte(COMMAND);
-    out.writeText(machine);
-    out.writeBlock(command.toByteArray());
-    return out.toBytes();
+    return Envelopes.encode(
+        GroupCommand.newBuilder().setObject(machine).setCommand(Envelopes.field(command)));
   }
 
-  boolean hosts(String machine) {
-    return machines.containsKey(machine);
+  static Bytes encodeOwner(long session, String node) {
+    return Envelopes.encode(
+        GroupCommand.newBuilder()
+            .setOwner(SessionOwner.newBuilder().setSession(session).setNode(node)));
+  }
+
+  private static GroupCommand decode(Bytes command) {
+    return Envelopes.decode(GroupCommand.parser(), command);
+  }
+
+  private static Bytes body(GroupCommand command) {
+    return Envelopes.bytes(command.getCommand());
   }
 
   private StateMachine<Bytes> machine(String name) {
     StateMachine<Bytes> machine = machines.get(name);
     if (machine == null) {
-      throw new IllegalArgumentException("this member has no object " + name);
+      throw new IllegalArgumentException("there is no object " + name);
     }
     return machine;
-  }
-
-  Bytes query(String machine, Bytes query) {
-    return machine(machine).query(query);
-  }
-
-  /** Answers the long polls of the state machines that may have changed. */
-  void publishChanges() {
-    for (String name : changed) {
-      if (machine(name) instanceof Channel.SelectiveWakeUp selective) {
-        queries.polls(name).of(selective.takeChangedQueries()).forEach(Runnable::run);
-      } else {
-        queries.onChange(name);
-      }
-    }
-    changed.clear();
-  }
-
-  @Override
-  public void validate(Bytes command) {
-    ValueInput in = new ValueInput(command);
-    if (in.readByte() == COMMAND) {
-      machine(in.readText()).validate(Bytes.wrap(in.readBlock()));
-    }
-  }
-
-  /** Encodes a value of a map, so that all nodes can read it. Thread-safe. */
-  Bytes encodeValue(Shape shape, @Nullable Object value) {
-    ValueOutput out = new ValueOutput(schemas.active());
-    shape.write(value, out);
-    return out.toBytes();
-  }
-
-  /** Encodes the declaration of this node's schema and session. Thread-safe. */
-  Bytes encodeDeclaration(long session, String node, boolean isLeader, SortedSet<String> members) {
-    ValueOutput out = new ValueOutput(Schema.EMPTY);
-    out.writeByte(DECLARATION);
-    out.writeUnsigned(session);
-    out.writeText(node);
-    out.writeByte(isLeader ? 1 : 0);
-    out.writeUnsigned(members.size());
-    members.forEach(out::writeText);
-    schemas.own().writeTo(out);
-    return out.toBytes();
-  }
-
-  Bytes encodeActiveSchema() {
-    ValueOutput out = new ValueOutput(Schema.EMPTY);
-    schemas.active().writeTo(out);
-    return out.toBytes();
   }
 
   ObjectQueries queries() {
     return queries;
   }
 
-  ObjectState<?> object(String name) {
-    ObjectState<?> object = objects.get(name);
-    if (object == null) {
-      throw new IllegalArgumentException("this member has no object " + name);
-    }
-    return object;
-  }
-
-  /** Returns the members of the group that this replica knows. Thread-safe. */
-  SortedSet<String> members() {
-    return schemas.members();
-  }
-
-  /** Returns the node of each open session. Thread-safe. */
+  /** Returns the node of each open session of a member. Thread-safe. */
   SortedMap<Long, String> sessions() {
     return sessions.nodes();
   }
@@ -179,244 +98,170 @@ final class ObjectsMachine implements StateMachine.Timed<Bytes>, SessionListener
   }
 
   @Override
+  public void validate(Bytes encoded) {
+    try {
+      GroupCommand command = decode(encoded);
+      if (command.hasOwner()) {
+        var unused = NodeId.of(command.getOwner().getNode()); // limits the length
+      } else {
+        machine(command.getObject()).validate(body(command));
+        TypedMachine.requireSupport(requiredVersions.getOrDefault(command.getObject(), 0), version);
+      }
+    } catch (IllegalArgumentException e) {
+      throw new CommandRefusedException(
+          e.getMessage() + ". If the caller is newer, upgrade the members first");
+    }
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public int requiredVersion(Bytes encoded) {
+    GroupCommand command = decode(encoded);
+    return command.hasOwner()
+        ? 0
+        : Math.max(
+            requiredVersions.getOrDefault(command.getObject(), 0),
+            machine(command.getObject()).requiredVersion(body(command)));
+  }
+
+  @Override
   public Bytes apply(Entry entry) {
+    GroupCommand command;
+    StateMachine<Bytes> machine;
+    try {
+      command = decode(entry.payload());
+      if (command.hasOwner()) {
+        sessions.add(command.getOwner().getSession(), command.getOwner().getNode());
+        return Bytes.EMPTY;
+      }
+      machine = machine(command.getObject());
+    } catch (IllegalArgumentException e) {
+      throw TypedMachine.unreadable("entry " + entry.id(), e);
+    }
     running = Thread.currentThread();
     try {
-      return applyCommand(entry);
+      Bytes result =
+          machine instanceof Timed<Bytes> timed
+              ? timed.apply(entry.withPayload(body(command)))
+              : machine.apply(entry.id(), body(command));
+      used.add(command.getObject());
+      changed.add(command.getObject());
+      return result;
     } finally {
       running = null;
     }
   }
 
-  private Bytes applyCommand(Entry entry) {
-    ValueInput in = new ValueInput(entry.payload());
-    int kind = decode(in::readByte);
-    if (kind == CALL) {
-      return call(entry.id(), in);
-    }
-    if (kind == COMMAND) {
-      String name = decode(in::readText);
-      Bytes command = Bytes.wrap(decode(in::readBlock));
-      StateMachine<Bytes> machine = machine(name);
-      changed.add(name);
-      return machine instanceof Timed<Bytes> timed
-          ? timed.apply(entry.withPayload(command))
-          : machine.apply(entry.id(), command);
-    }
-    if (kind == DECLARATION) {
-      declare(in);
-      return Bytes.EMPTY;
-    }
-    throw new CommandRefusedException("the command wasn't created by ReplicatedObjects");
-  }
-
-  private Bytes call(EntryId id, ValueInput in) {
-    long term = decode(in::readUnsigned);
-    long session = decode(in::readUnsigned);
-    String objectName = decode(in::readText);
-    String command = decode(in::readText);
-    if (term != 0 && term != id.term()) {
-      throw new CommandRefusedException("the leadership of term " + term + " has ended");
-    }
-    // The schema is the same on all replicas, whereas their versions of the objects may differ.
-    String definition = Operation.definition(objectName, command);
-    if (!schemas.active().defines(definition)) {
-      throw new CommandRefusedException(schemas.explainInactive(definition));
-    }
-    ObjectState<?> object = objects.get(objectName);
-    Operation operation = object == null ? null : object.command(command);
-    if (object == null || operation == null) {
-      throw new IllegalStateException("this version of the application has no " + definition);
-    }
-    @Nullable Object[] arguments = decode(() -> operation.readArguments(in, session));
-    Reply reply = object.execute(operation, arguments);
-    try {
-      return encode(operation, reply);
-    } catch (IllegalArgumentException e) { // for example, null instead of an Optional
-      return encode(operation, Reply.ofFailure(e));
-    }
-  }
-
-  private Bytes encode(Operation operation, Reply reply) {
-    ValueOutput out = new ValueOutput(schemas.active());
-    operation.writeReply(reply, out);
-    return out.toBytes();
-  }
-
-  /** Runs a query on this replica. Its result is encoded, so that the caller can't change the state. */
-  Bytes query(ObjectState<?> object, Operation operation, @Nullable Object[] arguments) {
-    ValueOutput out = new ValueOutput(Schema.EMPTY);
+  Bytes query(String machine, Bytes query) {
+    Thread outer = running;
     running = Thread.currentThread();
     try {
-      operation.writeReply(object.query(operation, arguments), out);
+      return machine(machine).query(query);
     } finally {
-      running = null;
+      running = outer;
     }
-    return out.toBytes();
-  }
-
-  private void declare(ValueInput in) {
-    long session = decode(in::readUnsigned);
-    String node = decode(in::readText);
-    boolean isLeader = decode(in::readByte) != 0;
-    SortedSet<String> members = new TreeSet<>();
-    for (int i = decode(in::readSize); i > 0; i--) {
-      members.add(decode(in::readText));
-    }
-    schemas.declare(node, isLeader, members, decode(() -> Schema.readFrom(in)));
-    sessions.add(session, node);
-  }
-
-  /** Refuses a malformed command, which is malformed on all replicas. */
-  private static <V> V decode(Supplier<V> read) {
-    try {
-      return read.get();
-    } catch (IllegalArgumentException e) {
-      throw new CommandRefusedException("the command is malformed: " + e.getMessage());
-    }
-  }
-
-  /** Describes a call like {@code jobs.finish(7, Caller[session=2])}. */
-  @Override
-  public String describeCommand(Bytes command) {
-    try {
-      ValueInput in = new ValueInput(command);
-      int kind = in.readByte();
-      if (kind == COMMAND) {
-        String name = in.readText();
-        return name + "." + machine(name).describeCommand(Bytes.wrap(in.readBlock()));
-      }
-      if (kind == DECLARATION) {
-        in.readUnsigned(); // the session
-        return "the version of the application on " + in.readText();
-      }
-      in.readUnsigned(); // the term
-      long session = in.readUnsigned();
-      String objectName = in.readText();
-      String name = in.readText();
-      ObjectState<?> object = objects.get(objectName);
-      Operation operation = object == null ? null : object.command(name);
-      if (operation != null) {
-        return objectName + "." + name + operation.describeArguments(in, session);
-      }
-    } catch (IllegalArgumentException e) {
-      return command + ", which is malformed: " + e.getMessage();
-    }
-    return command.toString();
-  }
-
-  /** Describes the returned value or the exception. Returns "" if the method returns nothing. */
-  @Override
-  public String describeResult(Bytes command, Bytes result) {
-    ValueInput in = new ValueInput(command);
-    int kind = in.readByte();
-    if (kind == COMMAND) {
-      return machine(in.readText()).describeResult(Bytes.wrap(in.readBlock()), result);
-    }
-    if (kind == DECLARATION) {
-      return "";
-    }
-    in.readUnsigned(); // the term
-    in.readUnsigned(); // the session
-    ObjectState<?> object = objects.get(in.readText());
-    Operation operation = object == null ? null : object.command(in.readText());
-    return operation == null ? result.toString() : operation.describeReply(new ValueInput(result));
-  }
-
-  @Override
-  public String describeState() {
-    return Stream.concat(
-            objects.values().stream().map(ObjectState::describe),
-            machines.entrySet().stream()
-                .map(each -> each.getKey() + ": " + each.getValue().describeState()))
-        .collect(Collectors.joining("; "));
   }
 
   @Override
   public void onSessionEnded(long session) {
     sessions.remove(session);
-    machines.forEach(
-        (name, machine) -> {
-          if (machine instanceof SessionListener listener) {
-            listener.onSessionEnded(session);
-            changed.add(name);
-          }
-        });
-    for (ObjectState<?> object : objects.values()) {
-      if (object.object() instanceof SessionListener listener
-          && schemas.active().defines("state " + object.name())) {
+    for (String name : used) {
+      if (machine(name) instanceof SessionListener listener) {
         listener.onSessionEnded(session);
-        object.markChanged();
+        changed.add(name);
       }
     }
+  }
+
+  /** Answers the long polls of the machines that may have changed. Called after a batch of commands. */
+  void publishChanges() {
+    for (String name : changed) {
+      if (machine(name) instanceof Channel.SelectiveWakeUp selective) {
+        queries.polls(name).of(selective.takeChangedQueries()).forEach(Runnable::run);
+      } else {
+        queries.polls(name).all().forEach(Runnable::run);
+      }
+    }
+    changed.clear();
   }
 
   @Override
   public Snapshot capture() {
-    Schema schema = schemas.active();
-    ValueOutput table = new ValueOutput(Schema.EMPTY);
-    schemas.writeTo(table);
-    sessions.writeTo(table);
-    SortedMap<String, Supplier<Bytes>> states = new TreeMap<>();
-    objects.forEach(
-        (name, object) -> {
-          // Objects of a newer version have no state yet, and older versions don't know them.
-          if (schema.defines("state " + name)) {
-            states.put(name, object.capture(schema));
-          }
-        });
-    SortedMap<String, Snapshot> captured = new TreeMap<>();
-    machines.forEach((name, machine) -> captured.put(name, machine.capture()));
-    return sink -> {
-      sink.writeInt(captured.size());
-      for (Map.Entry<String, Snapshot> state : captured.entrySet()) {
-        ByteArrayOutputStream block = new ByteArrayOutputStream();
-        state.getValue().writeTo(new DataOutputStream(block));
-        sink.writeUTF(state.getKey());
-        writeBlock(sink, Bytes.wrap(block.toByteArray()));
+    Snapshot owners = sessions.capture();
+    SortedMap<String, Snapshot> states = new TreeMap<>();
+    used.forEach(name -> states.put(name, machine(name).capture()));
+    return new Snapshot() {
+      @Override
+      public void writeTo(DataOutputStream sink) throws IOException {
+        owners.writeTo(sink);
+        sink.writeInt(states.size());
+        for (Map.Entry<String, Snapshot> state : states.entrySet()) {
+          ByteArrayOutputStream block = new ByteArrayOutputStream();
+          state.getValue().writeTo(new DataOutputStream(block));
+          sink.writeUTF(state.getKey());
+          sink.writeInt(block.size());
+          block.writeTo(sink);
+        }
       }
-      writeBlock(sink, table.toBytes());
-      sink.writeInt(states.size());
-      for (Map.Entry<String, Supplier<Bytes>> state : states.entrySet()) {
-        sink.writeUTF(state.getKey());
-        writeBlock(sink, state.getValue().get());
+
+      @Override
+      public void close() {
+        states.values().forEach(Snapshot::close);
       }
     };
   }
 
-  private static void writeBlock(DataOutputStream sink, Bytes block) throws IOException {
-    sink.writeInt(block.size());
-    block.writeTo((OutputStream) sink);
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    sessions.restore(snapshot);
+    int count = snapshot.readInt();
+    for (int i = 0; i < count; i++) {
+      String name = snapshot.readUTF();
+      int size = snapshot.readInt();
+      byte[] block = snapshot.readNBytes(size);
+      if (block.length < size) {
+        throw new IOException("the snapshot of the replicated objects is too short");
+      }
+      if (!machines.containsKey(name)) {
+        throw TypedMachine.unreadable(
+            "the snapshot", new IllegalArgumentException("there is no object " + name));
+      }
+      machine(name).restore(meta, new DataInputStream(new ByteArrayInputStream(block)));
+      used.add(name);
+      changed.add(name);
+    }
+    Invariant.check(used.size() == count, "the snapshot lacks one of the used objects %s", used);
+  }
+
+  /** Describes a call like {@code jobs.finish(7, Caller[session=2])}. */
+  @Override
+  public String describeCommand(Bytes encoded) {
+    try {
+      GroupCommand command = decode(encoded);
+      return command.hasOwner()
+          ? "the session of " + command.getOwner().getNode()
+          : command.getObject() + "." + machine(command.getObject()).describeCommand(body(command));
+    } catch (IllegalArgumentException e) {
+      return encoded + ", which is malformed: " + e.getMessage();
+    }
   }
 
   @Override
-  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
-    for (int i = snapshot.readInt(); i > 0; i--) {
-      String name = snapshot.readUTF();
-      byte[] block = readBlock(snapshot).toByteArray();
-      machine(name).restore(meta, new DataInputStream(new ByteArrayInputStream(block)));
-      changed.add(name);
-    }
-    ValueInput table = new ValueInput(readBlock(snapshot));
-    schemas.readFrom(table);
-    sessions.readFrom(table);
-    for (int i = snapshot.readInt(); i > 0; i--) {
-      String name = snapshot.readUTF();
-      Bytes state = readBlock(snapshot);
-      ObjectState<?> object = objects.get(name);
-      if (object == null) {
-        throw new IOException("this version of the application has no object " + name);
-      }
-      object.restore(state);
-    }
+  public String describeResult(Bytes encoded, Bytes result) {
+    GroupCommand command = decode(encoded);
+    return command.hasOwner()
+        ? ""
+        : machine(command.getObject()).describeResult(body(command), result);
   }
 
-  private static Bytes readBlock(DataInputStream snapshot) throws IOException {
-    int size = snapshot.readInt();
-    byte[] block = snapshot.readNBytes(size);
-    if (block.length < size) {
-      throw new IOException("the snapshot of the replicated objects is too short");
-    }
-    return Bytes.wrap(block);
+  @Override
+  public String describeState() {
+    return machines.entrySet().stream()
+        .map(each -> each.getKey() + " = " + each.getValue().describeState())
+        .collect(Collectors.joining("; "));
   }
 }

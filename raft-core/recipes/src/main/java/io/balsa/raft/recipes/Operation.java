@@ -1,152 +1,216 @@
 package io.balsa.raft.recipes;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.recipes.format.Shape;
-import io.balsa.raft.recipes.format.Shapes;
-import io.balsa.raft.recipes.format.ValueInput;
-import io.balsa.raft.recipes.format.ValueOutput;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.recipes.wire.ObjectsWire.MethodCall;
+import io.balsa.raft.recipes.wire.ObjectsWire.MethodResult;
+import io.balsa.raft.spi.StateMachine.CommandRefusedException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.lang.reflect.Parameter;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A method of a replicated interface. Immutable. */
+/** A method of a replicated interface, with the encodings of its calls and results. Immutable. */
 final class Operation {
-  private final String name;
+  /** The exceptions that the caller receives with their own types, besides those that the method declares. */
+  private static final List<Class<?>> COMMON_EXCEPTIONS =
+      List.of(
+          IllegalArgumentException.class,
+          IllegalStateException.class,
+          NoSuchElementException.class,
+          UnsupportedOperationException.class);
+
   private final Method method;
+  private final String description;
   private final boolean isQuery;
-  private final List<Shape> parameters;
-  private final Shape result;
+  private final List<ValueType> parameters = new ArrayList<>();
+  private final Map<String, Constructor<?>> exceptions = new HashMap<>();
 
-  private Operation(
-      String name, Method method, boolean isQuery, List<Shape> parameters, Shape result) {
-    this.name = name;
-    this.method = method;
-    this.isQuery = isQuery;
-    this.parameters = parameters;
-    this.result = result;
-  }
+  /** Null for {@code void}. */
+  private final @Nullable ValueType result;
 
-  /**
-   * Adds the definitions of a command to the schema.
-   *
-   * @param shapes for a query, a collector of its own: queries run on the calling node and aren't in the log, so that all
-   *     their types can change freely
-   */
-  static Operation of(String object, Method method, Shapes shapes) {
+  /** @throws InvalidConfigException if the method can't be replicated */
+  Operation(String object, Method method, ValueType.Factory types) {
     if (!Modifier.isAbstract(method.getModifiers())) {
       throw new InvalidConfigException(
           method + " has a body: a replicated interface can only have abstract methods");
     }
-    boolean isQuery = method.isAnnotationPresent(Query.class);
-    Command command = method.getAnnotation(Command.class);
-    String name = command == null ? method.getName() : command.value();
-    String use = object + "." + method.getName();
-    Reply.checkExceptions(use, method.getExceptionTypes());
-    List<Shape> parameters = new ArrayList<>();
-    List<String> parts = new ArrayList<>();
-    for (Parameter parameter : method.getParameters()) {
-      Shape shape = shapes.of(parameter.getParameterizedType(), "a parameter of " + use);
-      parameters.add(shape);
-      parts.add(shape.name());
+    this.method = method;
+    this.description = object + "." + method.getName();
+    this.isQuery = method.isAnnotationPresent(Query.class);
+    for (Type type : method.getGenericParameterTypes()) {
+      parameters.add(
+          types.of(type, "argument %d of %s".formatted(parameters.size() + 1, description)));
     }
-    Shape result = shapes.of(method.getGenericReturnType(), "the result of " + use);
-    if (!isQuery) {
-      shapes.define(definition(object, name), List.copyOf(parts));
-      shapes.define(definition(object, name) + " returns", List.of(result.name()));
-    }
+    this.result =
+        method.getReturnType() == void.class
+            ? null
+            : types.of(method.getGenericReturnType(), "the result of " + description);
+    COMMON_EXCEPTIONS.forEach(this::addException);
+    List.of(method.getExceptionTypes()).forEach(this::addException);
     method.setAccessible(true);
-    return new Operation(name, method, isQuery, List.copyOf(parameters), result);
   }
 
-  /** Returns the name of a command in the schema. */
-  static String definition(String object, String command) {
-    return "command " + object + "." + command;
+  private void addException(Class<?> type) {
+    try {
+      Constructor<?> constructor = type.getDeclaredConstructor(String.class);
+      var unused = constructor.trySetAccessible();
+      exceptions.put(type.getName(), constructor);
+    } catch (NoSuchMethodException e) {
+      throw new InvalidConfigException(
+          "%s declares %s, which callers can't receive: add a constructor whose only parameter is the message"
+              .formatted(description, type.getName()));
+    }
+  }
+
+  /** Returns the name of a method in the log. */
+  static String id(Method method) {
+    return method.getName() + "/" + method.getParameterCount();
   }
 
   String name() {
-    return name;
-  }
-
-  /** Identifies a query for clients. Unlike commands, queries can be overloaded and can change their types. */
-  String signature() {
-    return name + parameters.stream().map(Shape::name).toList() + ": " + result.name();
+    return method.getName();
   }
 
   boolean isQuery() {
     return isQuery;
   }
 
-  /** @throws IllegalArgumentException if an argument is null, because many collections of a state don't accept it */
-  void writeArguments(@Nullable Object @Nullable [] arguments, ValueOutput out) {
-    for (int i = 0; i < parameters.size(); i++) {
-      if (arguments == null || arguments[i] == null) {
-        throw new IllegalArgumentException(
-            "argument %d of %s is null; use an Optional instead"
-                .formatted(i + 1, method.getName()));
-      }
-      try {
-        parameters.get(i).write(arguments[i], out);
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException(
-            "argument %d of %s: %s".formatted(i + 1, method.getName(), e.getMessage()), e);
-      }
-    }
+  @Nullable Object zeroResult() {
+    return Values.zero(method.getReturnType());
   }
 
-  /** @param session the session of the caller, which replaces {@link Caller#SELF} */
-  @Nullable Object[] readArguments(ValueInput in, long session) {
-    @Nullable Object[] arguments = new Object[parameters.size()];
-    for (int i = 0; i < arguments.length; i++) {
-      Object argument = parameters.get(i).read(in);
-      arguments[i] = Caller.SELF.equals(argument) ? new Caller(session) : argument;
+  /** @throws IllegalArgumentException if an argument is null, or can't be stored whole */
+  MethodCall encodeCall(@Nullable Object @Nullable [] arguments) {
+    MethodCall.Builder call = MethodCall.newBuilder().setMethod(id(method));
+    for (int i = 0; i < parameters.size(); i++) {
+      ValueType parameter = parameters.get(i);
+      Object argument = Objects.requireNonNull(arguments)[i];
+      if (argument == null) {
+        throw new IllegalArgumentException(parameter.use() + " is null; use an Optional instead");
+      }
+      call.addArguments(Envelopes.field(parameter.encode(argument)));
+    }
+    return call.build();
+  }
+
+  /** @throws IllegalArgumentException if this version can't read all arguments whole */
+  List<Object> decodeArguments(MethodCall call) {
+    if (call.getArgumentsCount() != parameters.size()) {
+      throw new IllegalArgumentException(description + " has another number of parameters");
+    }
+    List<Object> arguments = new ArrayList<>();
+    for (int i = 0; i < parameters.size(); i++) {
+      arguments.add(parameters.get(i).decode(Envelopes.bytes(call.getArguments(i))));
     }
     return arguments;
   }
 
-  /** Returns the arguments in parentheses. */
-  String describeArguments(ValueInput in, long session) {
-    return Arrays.stream(readArguments(in, session))
-        .map(String::valueOf)
-        .collect(Collectors.joining(", ", "(", ")"));
+  /**
+   * Returns the first version that can read the call.
+   *
+   * @param own the version of this application
+   * @throws IllegalArgumentException if an argument can't be read, or couldn't be written to a snapshot
+   */
+  int requiredVersion(MethodCall call, int own) {
+    List<Object> arguments = decodeArguments(call);
+    int required = Math.max(Values.since(method), Values.version(arguments));
+    // Another encoder may have named a new field although it is empty, which older versions refuse.
+    boolean isUsualEncoding =
+        encodeCall(arguments.toArray()).getArgumentsList().equals(call.getArgumentsList());
+    return isUsualEncoding ? required : Math.max(required, own);
   }
 
-  /**
-   * Calls the method of the object. Any exception is part of the result, so that only the caller receives it.
-   *
-   * @throws Error if the method throws one, because its cause may be local, such as too little memory
-   */
-  Reply invoke(Object target, @Nullable Object[] arguments) {
+  /** Calls the method, and encodes its result or exception. Throws refusals, and failures whose cause may be local. */
+  Bytes invoke(Object target, List<Object> arguments) {
+    Object returned;
     try {
-      return new Reply.Value(method.invoke(target, arguments));
+      returned = method.invoke(target, arguments.toArray());
     } catch (InvocationTargetException e) {
-      return Reply.ofFailure(e.getCause());
+      return encodeFailure(Objects.requireNonNull(e.getCause()));
     } catch (IllegalAccessException e) {
       throw new IllegalStateException("can't call " + method, e);
     }
+    MethodResult.Builder encoded = MethodResult.newBuilder();
+    try {
+      return Envelopes.encode(
+          result == null || returned == null
+              ? encoded
+              : encoded.setValue(Envelopes.field(result.encode(returned))));
+    } catch (IllegalArgumentException e) {
+      return encodeFailure(withoutResult(e.getMessage()));
+    }
   }
 
-  void writeReply(Reply reply, ValueOutput out) {
-    reply.writeTo(out, result);
+  private static Bytes encodeFailure(Throwable thrown) {
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    if (thrown instanceof StorageException
+        || thrown instanceof UncheckedIOException
+        || thrown instanceof CommandRefusedException) {
+      throw (RuntimeException) thrown;
+    }
+    return Envelopes.encode(
+        MethodResult.newBuilder()
+            .setException(thrown.getClass().getName())
+            .setMessage(Objects.requireNonNullElse(thrown.getMessage(), "")));
+  }
+
+  /** Returns the result of the method, or throws its exception. */
+  @Nullable Object decodeResult(Bytes encoded) throws Exception {
+    MethodResult decoded = Envelopes.decode(MethodResult.parser(), encoded);
+    if (!decoded.getException().isEmpty()) {
+      throw recreate(decoded.getException(), decoded.getMessage());
+    }
+    try {
+      return result == null || !decoded.hasValue()
+          ? null
+          : result.decode(Envelopes.bytes(decoded.getValue()));
+    } catch (IllegalArgumentException e) {
+      throw withoutResult("this process must be upgraded: " + e.getMessage());
+    }
+  }
+
+  private IllegalStateException withoutResult(@Nullable String reason) {
+    return new IllegalStateException(
+        isQuery ? reason : "the command has taken effect, but " + reason);
+  }
+
+  private Exception recreate(String type, String message) {
+    Constructor<?> constructor = exceptions.get(type);
+    try {
+      return constructor == null
+          ? new ReplicatedCallException(type, message)
+          : (Exception) constructor.newInstance(message);
+    } catch (ReflectiveOperationException | RuntimeException e) {
+      return new ReplicatedCallException(type, message);
+    }
   }
 
   /** Returns the result of the method or its exception as text, or "" for {@code void}. */
-  String describeReply(ValueInput in) {
+  String describeResult(Bytes encoded) {
     try {
-      Object value = readReply(in);
-      return method.getReturnType() == void.class ? "" : String.valueOf(value);
+      Object value = decodeResult(encoded);
+      return result == null ? "" : String.valueOf(value);
     } catch (Exception e) {
       return e.toString();
     }
   }
 
-  /** Returns the result of the method, or throws its exception. */
-  @Nullable Object readReply(ValueInput in) throws Exception {
-    return Reply.readFrom(in, result, Arrays.asList(method.getExceptionTypes()));
+  /** Returns the names of the object and the method, like {@code jobs.add}. */
+  @Override
+  public String toString() {
+    return description;
   }
 }

@@ -33,6 +33,7 @@ public final class ReplicatedCounter {
    * method after the node has started.
    */
   public void addListener(LongConsumer listener) {
-    counter.addListener(() -> listener.accept(counter.sync(counter.observingMode()).get()));
+    counter.addListener(
+        () -> listener.accept(counter.sync(counter.connection().observingMode()).get()));
   }
 }

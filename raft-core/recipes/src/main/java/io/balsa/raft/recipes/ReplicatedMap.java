@@ -1,36 +1,30 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.recipes.format.Shape;
-import io.balsa.raft.recipes.format.ValueInput;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 
 /**
  * A replicated map; see {@link ReplicatedObjects#addMap}. Thread-safe; no method blocks. Reads are linearizable. The
- * futures fail like those of {@link ReplicatedObject}. Keys and values can't be null.
+ * methods fail like {@link ReplicatedObject#async}. Keys and values can't be null, and keys are compared with
+ * {@code equals}.
  */
 public final class ReplicatedMap<K, V> {
-  private final ReplicatedObjects owner;
-  private final ReplicatedObject<MapOperations> map;
-  private final MapState state;
-  private final Shape keys;
-  private final Shape values;
+  private final ReplicatedObject<MapOperations<K, V>> map;
+  private final MapState<K, V> state;
+  private final ValueType keys;
+  private final ValueType values;
 
-  /** The changes that the listeners haven't received yet. Guarded by itself. */
-  private final Map<Bytes, Optional<Bytes>> changed = new LinkedHashMap<>();
+  /** The changes that the listener hasn't received yet. Guarded by itself. */
+  private final Map<K, Optional<V>> changed = new LinkedHashMap<>();
 
   ReplicatedMap(
-      ReplicatedObjects owner,
-      ReplicatedObject<MapOperations> map,
-      MapState state,
-      Shape keys,
-      Shape values) {
-    this.owner = owner;
+      ReplicatedObject<MapOperations<K, V>> map,
+      MapState<K, V> state,
+      ValueType keys,
+      ValueType values) {
     this.map = map;
     this.state = state;
     this.keys = keys;
@@ -39,52 +33,50 @@ public final class ReplicatedMap<K, V> {
 
   /** Returns the previous value. */
   public CompletableFuture<Optional<V>> put(K key, V value) {
-    Bytes encodedKey = encode(keys, key);
-    Bytes encodedValue = encode(values, value);
-    return map.async(on -> on.put(encodedKey, encodedValue)).thenApply(this::value);
+    return map.async(on -> on.put(findable(key), value));
   }
 
   /** Adds the key if it is absent. Returns whether it was. */
   public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
-    return replace(key, Optional.empty(), Optional.of(value));
+    return map.async(on -> on.putIfAbsent(findable(key), value));
   }
 
-  /** Replaces the value if it is still the expected one. Compares the encoded values. */
+  private K findable(K key) {
+    K copy = keys.copy(key);
+    if (!key.equals(copy) || key.hashCode() != copy.hashCode()) {
+      throw new IllegalArgumentException(
+          keys.use() + " needs equals and hashCode; instead of an array, use Bytes or a List");
+    }
+    return key;
+  }
+
+  /** Replaces the value if it equals the expected one, or has the same fields. Returns whether it did. */
   public CompletableFuture<Boolean> replace(K key, V expected, V value) {
-    return replace(key, Optional.of(expected), Optional.of(value));
-  }
-
-  private CompletableFuture<Boolean> replace(K key, Optional<V> expected, Optional<V> value) {
-    Bytes encodedKey = encode(keys, key);
-    Optional<Bytes> before = expected.map(each -> encode(values, each));
-    Optional<Bytes> after = value.map(each -> encode(values, each));
-    return map.async(on -> on.replace(encodedKey, before, after));
+    return map.async(on -> on.replace(key, expected, value));
   }
 
   /** Returns the removed value. */
   public CompletableFuture<Optional<V>> remove(K key) {
-    Bytes encodedKey = encode(keys, key);
-    return map.async(on -> on.remove(encodedKey)).thenApply(this::value);
+    return map.async(on -> on.remove(key));
   }
 
   public CompletableFuture<Optional<V>> get(K key) {
-    Bytes encodedKey = encode(keys, key);
-    return map.async(on -> on.get(encodedKey)).thenApply(this::value);
+    return map.async(on -> on.get(key));
   }
 
   public CompletableFuture<Integer> size() {
     return map.async(MapOperations::size);
   }
 
-  /** Returns a copy of the map, in the order of the encoded keys. */
+  /** Returns a copy of the map, in the order in which the keys were added. */
   public CompletableFuture<Map<K, V>> all() {
-    return map.async(MapOperations::all).thenApply(this::decodeAll);
-  }
-
-  private Map<K, V> decodeAll(Map<Bytes, Bytes> encoded) {
-    Map<K, V> decoded = new LinkedHashMap<>();
-    encoded.forEach((key, value) -> decoded.put(decode(keys, key), decode(values, value)));
-    return decoded;
+    return map.async(MapOperations::all)
+        .thenApply(
+            entries -> {
+              Map<K, V> copy = new LinkedHashMap<>();
+              entries.forEach(entry -> copy.put(entry.key(), entry.value()));
+              return copy;
+            });
   }
 
   /**
@@ -101,37 +93,21 @@ public final class ReplicatedMap<K, V> {
             changed.put(key, value);
           }
         });
+    // The listener receives copies, so that it can't change the replica.
     map.addListener(
         () ->
             takeChanged()
-                .forEach((key, value) -> listener.accept(decode(keys, key), value(value))));
+                .forEach((key, value) -> listener.accept(keys.copy(key), value.map(values::copy))));
   }
 
-  private Map<Bytes, Optional<Bytes>> takeChanged() {
-    if (owner.isClient()) {
-      state.load(new TreeMap<>(map.sync().all())); // reports the differences
+  private Map<K, Optional<V>> takeChanged() {
+    if (!map.connection().hasReplica()) {
+      state.load(map.sync().all()); // reports the differences
     }
     synchronized (changed) {
-      Map<Bytes, Optional<Bytes>> taken = new LinkedHashMap<>(changed);
+      Map<K, Optional<V>> taken = new LinkedHashMap<>(changed);
       changed.clear();
       return taken;
     }
-  }
-
-  private Bytes encode(Shape shape, Object value) {
-    return owner.machine().encodeValue(shape, value);
-  }
-
-  private Optional<V> value(Optional<Bytes> encoded) {
-    return encoded.map(value -> decode(values, value));
-  }
-
-  @SuppressWarnings("unchecked") // The shape belongs to this type.
-  private static <T> T decode(Shape shape, Bytes encoded) {
-    Object value = shape.read(new ValueInput(encoded));
-    if (value == null) {
-      throw new IllegalArgumentException("a replicated map contains null");
-    }
-    return (T) value;
   }
 }

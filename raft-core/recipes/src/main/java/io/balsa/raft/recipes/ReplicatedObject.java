@@ -2,15 +2,9 @@ package io.balsa.raft.recipes;
 
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.recipes.format.Schema;
-import io.balsa.raft.recipes.format.ValueInput;
-import io.balsa.raft.recipes.format.ValueOutput;
+import io.balsa.raft.recipes.Proxies.Encoded;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
-import java.lang.reflect.Array;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -20,9 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>the exception of the method; see {@link ReplicatedCallException}
+ *   <li>{@link IllegalArgumentException}, always thrown: an argument is null, or the {@link Codec} can't store it whole.
+ *       Nothing was sent
+ *   <li>{@link IllegalStateException}: the result can't be transferred whole, for example to an older client. A command has
+ *       taken effect
  *   <li>{@link io.balsa.raft.session.SessionException}: the command was refused, too many commands are waiting, the node
  *       was removed from the group, or the session has expired while the command was in flight. The exception tells
  *       whether the command may have taken effect
@@ -52,18 +48,15 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the interface of the object
  */
 public final class ReplicatedObject<T> {
-  /** The result of a function that needs no result. */
-  private static final Object IGNORED = new Object();
-
   private final ReplicatedObjects owner;
-  private final ObjectState<T> state;
+  private final String name;
+  private final Channel channel;
+  private final Proxies<T> proxies;
   private final ChangeListeners listeners;
   private final T sync;
-  private final T local;
   private final List<Worker<T>> workers = new CopyOnWriteArrayList<>();
   private final AtomicInteger workerNumber = new AtomicInteger();
   private final Semaphore wakeUps = new Semaphore(1);
-  private final AtomicBoolean isFollowed = new AtomicBoolean();
 
   /** A call of one method of an object. */
   @FunctionalInterface
@@ -79,20 +72,21 @@ public final class ReplicatedObject<T> {
     void on(T object) throws Exception;
   }
 
-  ReplicatedObject(ReplicatedObjects owner, ObjectState<T> state, ChangeListeners listeners) {
+  ReplicatedObject(ReplicatedObjects owner, Operations<T> operations, Channel channel) {
     this.owner = owner;
-    this.state = state;
-    this.listeners = listeners;
-    this.sync = proxy(new Caller(ReadMode.LINEARIZABLE, 0, owner::timeout));
-    this.local = proxy(this::queryLocally);
+    this.name = operations.name();
+    this.channel = channel;
+    this.proxies = new Proxies<>(operations);
+    this.listeners = new ChangeListeners(channel, owner.connected());
+    this.sync = sync(ReadMode.LINEARIZABLE);
   }
 
   Connection connection() {
-    return owner.connection();
+    return channel.connection();
   }
 
-  ObjectState<T> state() {
-    return state;
+  boolean is(String objectName, Class<?> type) {
+    return name.equals(objectName) && proxies.operations().type() == type;
   }
 
   /**
@@ -105,7 +99,7 @@ public final class ReplicatedObject<T> {
 
   /** Like {@link #sync()}, but with another consistency for queries. */
   public T sync(ReadMode mode) {
-    return proxy(new Caller(mode, 0, owner::timeout));
+    return proxies.create(call -> block(call, send(call, mode, owner.timeout())));
   }
 
   /**
@@ -116,7 +110,8 @@ public final class ReplicatedObject<T> {
    * call throws a {@link CancellationException}, and its command may still take effect.
    */
   public T during(LeaderTerm term) {
-    return proxy(new Caller(ReadMode.LINEARIZABLE, term.number(), () -> TimeLimit.NONE));
+    return proxies.create(
+        call -> block(call, send(call.during(term), ReadMode.LINEARIZABLE, TimeLimit.NONE)));
   }
 
   /**
@@ -127,18 +122,17 @@ public final class ReplicatedObject<T> {
    * @param afterCommand called when a command has ended
    */
   T withoutTimeout(TaskSession task, Runnable afterCommand) {
-    Caller caller = new Caller(ReadMode.LINEARIZABLE, 0, () -> TimeLimit.NONE, task);
-    return proxy(
-        (proxy, method, arguments) -> {
+    return proxies.create(
+        call -> {
           try {
-            return caller.invoke(proxy, method, arguments);
+            return block(call, send(call, ReadMode.LINEARIZABLE, TimeLimit.NONE, task));
           } catch (SessionException e) {
             if (e.reason() == SessionException.Reason.RESULT_EVICTED) {
-              owner.connection().endSession(task.id());
+              connection().endSession(task.id());
             }
             throw e;
           } finally {
-            if (method.getDeclaringClass() != Object.class && !state.operation(method).isQuery()) {
+            if (!call.operation().isQuery()) {
               afterCommand.run();
             }
           }
@@ -146,51 +140,19 @@ public final class ReplicatedObject<T> {
   }
 
   /**
-   * Calls a method without blocking: {@code jobs.async(queue -> queue.add("report"))}. The function must call exactly one
-   * method and return its result unchanged, because the result isn't known yet. To process it, use the future:
-   * {@code jobs.async(queue -> queue.running()).thenApply(running -> running.size())}. Don't call it in a command or a query.
+   * Calls a method without blocking: {@code jobs.async(queue -> queue.add("report"))}. The function only selects the method
+   * and its arguments. It runs at once, and receives null, 0 or false instead of the result, so process the result in the
+   * future: {@code jobs.async(JobQueue::running).thenApply(Set::size)}. Don't call it in a command or a query.
    *
-   * @throws IllegalArgumentException if the function calls no method or several, or changes the result
+   * @throws IllegalArgumentException if the function calls no method or several, or returns something else than it received
    */
   public <V> CompletableFuture<V> async(Call<T, V> call) {
-    return async(call, owner.timeout());
+    return start(proxies.record(call, true));
   }
 
   /** Like {@link #async(Call)}, for methods without a result: {@code jobs.runAsync(queue -> queue.finish(7))}. */
   public CompletableFuture<Void> runAsync(VoidCall<T> call) {
-    return runAsync(call, owner.timeout());
-  }
-
-  CompletableFuture<Void> runAsync(VoidCall<T> call, Duration timeout) {
-    return async(withResult(call), timeout).thenApply(result -> null);
-  }
-
-  private static <T> Call<T, Object> withResult(VoidCall<T> call) {
-    return object -> {
-      call.on(object);
-      return IGNORED;
-    };
-  }
-
-  <V> CompletableFuture<V> async(Call<T, V> call, Duration timeout) {
-    Recorder recorded = record(call);
-    Operation operation = recorded.operation();
-    return decode(
-        operation, send(ReadMode.LINEARIZABLE, 0, operation, recorded.arguments, timeout, null));
-  }
-
-  @SuppressWarnings("unchecked") // The method that the function calls determines both types.
-  private static <V> CompletableFuture<V> decode(
-      Operation operation, CompletableFuture<Bytes> encodedReply) {
-    return (CompletableFuture<V>)
-        encodedReply.thenApply(
-            reply -> {
-              try {
-                return operation.readReply(new ValueInput(reply));
-              } catch (Exception e) {
-                throw new CompletionException(e);
-              }
-            });
+    return start(record(call)).thenApply(result -> null);
   }
 
   /**
@@ -200,22 +162,12 @@ public final class ReplicatedObject<T> {
    * @throws IllegalArgumentException if the method is a query
    */
   public <V> CompletableFuture<V> async(RaftSession<Bytes> session, Call<T, V> call) {
-    Recorder recorded = record(call);
-    Operation operation = recorded.operation();
-    if (operation.isQuery()) {
-      throw new IllegalArgumentException(
-          describe(operation)
-              + " is a query, and sessions can only propose commands. Use the results of commands,"
-              + " or query the state in the check of the workload");
-    }
-    Bytes command =
-        owner.machine().encodeCall(0, session.id(), state, operation, recorded.arguments);
-    return decode(operation, session.propose(command));
+    return start(session, proxies.record(call, true));
   }
 
   /** Like {@link #async(RaftSession, Call)}, for methods without a result. */
   public CompletableFuture<Void> runAsync(RaftSession<Bytes> session, VoidCall<T> call) {
-    return async(session, withResult(call)).thenApply(result -> null);
+    return start(session, record(call)).thenApply(result -> null);
   }
 
   /**
@@ -224,7 +176,11 @@ public final class ReplicatedObject<T> {
    * {@link UnsupportedOperationException}.
    */
   public T local() {
-    return local;
+    return proxies.forQueries(
+        call -> {
+          Bytes result = owner.queryReplica(name, call.inSession(0));
+          return call.operation().decodeResult(result);
+        });
   }
 
   /**
@@ -258,13 +214,11 @@ public final class ReplicatedObject<T> {
    */
   public void whenever(Call<T, Boolean> condition, VoidCall<T> task) {
     String node = connection().name();
-    String name =
-        "balsa-worker-%s-%s-%d".formatted(state.name(), node, workerNumber.incrementAndGet());
-    Worker<T> worker = new Worker<>(name, this, new WakeUpTurn(wakeUps), condition, task);
+    String thread = "balsa-worker-%s-%s-%d".formatted(name, node, workerNumber.incrementAndGet());
+    Worker<T> worker = new Worker<>(thread, this, new WakeUpTurn(wakeUps), condition, task);
     workers.add(worker);
     worker.start();
-    follow();
-    var unused = owner.caughtUp().thenRun(worker::onChange);
+    listeners.add(worker::onChange, Runnable::run);
   }
 
   /**
@@ -287,41 +241,26 @@ public final class ReplicatedObject<T> {
   public boolean await(LeaderTerm term, Call<T, Boolean> condition) {
     Semaphore changes = new Semaphore(0);
     Runnable listener = changes::release; // first called now
-    addListener(listener);
+    listeners.add(listener, Runnable::run);
     try {
       do {
         changes.acquire();
         changes.drainPermits();
       } while (term.isCurrent() && !test(condition));
-    } catch (InterruptedException e) {
+    } catch (InterruptedException | CancellationException e) {
       Thread.currentThread().interrupt(); // by the LeaderTask, because the term has ended
-    } catch (ExecutionException e) {
-      throw new IllegalStateException("can't check the condition of " + state.name(), e.getCause());
+    } catch (Exception e) {
+      throw new IllegalStateException("can't check the condition of " + name, e);
     } finally {
       removeListener(listener);
     }
     return term.isCurrent();
   }
 
-  /** Checks a condition on this node's replica; false while the node catches up after its start. Blocks. */
-  boolean test(Call<T, Boolean> condition) throws InterruptedException, ExecutionException {
-    if (!owner.caughtUp().isDone()) {
-      return false;
-    }
-    TimeLimit limit = connection().limit("the condition of " + state.name(), owner.timeout());
-    Supplier<Boolean> query =
-        () -> {
-          try {
-            return condition.on(owner.isClient() ? sync : local);
-          } catch (RuntimeException e) {
-            throw e;
-          } catch (Exception e) {
-            throw new CompletionException(e);
-          }
-        };
-    return owner.isClient()
-        ? query.get()
-        : owner.member().query(ReadMode.LOCAL, query, limit).get();
+  /** Checks a condition, on this node's replica if there is one. Blocks. */
+  boolean test(Call<T, Boolean> condition) throws Exception {
+    ReadMode mode = connection().observingMode();
+    return condition.on(proxies.forQueries(call -> block(call, send(call, mode, owner.timeout()))));
   }
 
   List<Worker<T>> workers() {
@@ -338,256 +277,74 @@ public final class ReplicatedObject<T> {
    */
   public void addListener(Runnable listener) {
     listeners.add(listener);
-    follow();
   }
 
   public void removeListener(Runnable listener) {
     listeners.remove(listener);
   }
 
-  /** Called on the apply thread after a batch of commands. */
-  void publishChanges() {
-    if (state.takeChanged()) {
-      owner.machine().queries().onChange(state.name());
-      onChange();
+  private Encoded record(VoidCall<T> call) {
+    Call<T, Boolean> function =
+        object -> {
+          call.on(object);
+          return true;
+        };
+    return proxies.record(function, false);
+  }
+
+  private <V> CompletableFuture<V> start(Encoded call) {
+    return decode(call, send(call, ReadMode.LINEARIZABLE, owner.timeout()));
+  }
+
+  private <V> CompletableFuture<V> start(RaftSession<Bytes> session, Encoded call) {
+    if (call.operation().isQuery()) {
+      throw new IllegalArgumentException(
+          call.operation()
+              + " is a query, and sessions can only propose commands. Use the results of commands,"
+              + " or query the state in the check of the workload");
     }
+    return decode(call, channel.propose(session, call.inSession(session.id())));
   }
 
-  private void onChange() {
-    workers.forEach(Worker::onChange);
-    listeners.onChange();
-  }
-
-  /** Returns the cheapest mode whose queries see all changes that this process was told about. */
-  ReadMode observingMode() {
-    return owner.isClient() ? ReadMode.LINEARIZABLE : ReadMode.LOCAL;
-  }
-
-  /** Lets a client learn about changes, with one long poll for all listeners and workers. */
-  private void follow() {
-    if (isFollowed.compareAndSet(false, true)) {
-      var unused = owner.caughtUp().thenRun(() -> follow(Bytes.EMPTY));
-    }
-  }
-
-  private void follow(Bytes known) {
-    if (owner.isClient() && connection().isOpen()) {
-      Bytes query = ObjectQueries.encode(known, ObjectQueries.WAIT_MAX, state.name(), null, null);
-      var unused =
-          poll(query, ObjectQueries.WAIT_MAX.multipliedBy(2))
-              .thenAccept(
-                  changes -> {
-                    if (!changes.isEmpty() && !changes.equals(known)) {
-                      onChange();
-                    }
-                    follow(changes);
-                  });
-    }
-  }
-
-  /** Waits until the result of a query may differ from the known one, or for about the given time. Never fails. */
-  <V> CompletableFuture<?> awaitChange(Call<T, V> query, V known, Duration wait) {
-    Recorder call = record(query);
-    ValueOutput reply = new ValueOutput(Schema.EMPTY);
-    call.operation().writeReply(new Reply.Value(known), reply);
-    return poll(
-        ObjectQueries.encode(reply.toBytes(), wait, state.name(), call.operation(), call.arguments),
-        wait.multipliedBy(2));
-  }
-
-  /** After a failure, pauses and returns no bytes. */
-  private CompletableFuture<Bytes> poll(Bytes query, Duration timeout) {
-    return connection()
-        .ask(observingMode(), query, connection().limit(state.name(), timeout))
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.supplyAsync(() -> Bytes.EMPTY, connection().clock()::retry));
-  }
-
-  void requireOutsideOfObjects(String call) {
-    if (owner.machine().isRunningOnThisThread()) {
-      throw new IllegalStateException(
-          "a command or a query has called %s, which each replica would repeat. Call the state directly instead"
-              .formatted(call));
-    }
+  private CompletableFuture<Bytes> send(Encoded call, ReadMode mode, Duration timeout) {
+    return send(call, mode, timeout, new TaskSession());
   }
 
   private CompletableFuture<Bytes> send(
-      ReadMode mode,
-      long term,
-      Operation operation,
-      @Nullable Object @Nullable [] arguments,
-      Duration timeout,
-      @Nullable TaskSession task) {
-    ObjectsMachine machine = owner.machine();
-    requireOutsideOfObjects(describe(operation));
-    TimeLimit limit = connection().limit(describe(operation), timeout);
-    if (operation.isQuery()) {
-      if (connection() instanceof MemberConnection member) {
-        return member.query(mode, () -> machine.query(state, operation, orEmpty(arguments)), limit);
-      }
-      Bytes query =
-          ObjectQueries.encode(Bytes.EMPTY, Duration.ZERO, state.name(), operation, arguments);
-      return connection().ask(mode, query, limit);
-    }
-    return owner
-        .connection()
-        .propose(
-            session -> machine.encodeCall(term, session, state, operation, arguments),
-            limit,
-            task == null ? new TaskSession() : task);
+      Encoded call, ReadMode mode, Duration timeout, TaskSession task) {
+    Channel described = channel.describedAs(call.operation().toString());
+    return call.operation().isQuery()
+        ? described.query(mode, call.inSession(0), timeout)
+        : described.propose(call::inSession, timeout, task);
   }
 
-  private String describe(Operation operation) {
-    return state.name() + "." + operation.name();
+  @SuppressWarnings("unchecked") // The method that the function calls determines both types.
+  private static <V> CompletableFuture<V> decode(Encoded call, CompletableFuture<Bytes> result) {
+    return (CompletableFuture<V>)
+        result.thenApply(
+            encoded -> {
+              try {
+                return call.operation().decodeResult(encoded);
+              } catch (Exception e) {
+                throw new CompletionException(e);
+              }
+            });
   }
 
-  private static @Nullable Object[] orEmpty(@Nullable Object @Nullable [] arguments) {
-    return arguments == null ? new Object[0] : arguments;
-  }
-
-  private T proxy(InvocationHandler handler) {
-    Class<T> type = state.type();
-    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
-  }
-
-  private Recorder record(Call<T, ?> call) {
-    Recorder recorder = new Recorder();
-    Object returned;
+  private static @Nullable Object block(Encoded call, CompletableFuture<Bytes> result)
+      throws Throwable {
+    Bytes encoded;
     try {
-      returned = call.on(proxy(recorder));
-    } catch (NullPointerException e) {
-      throw recorder.operation == null ? e : usesResult(recorder.operation, e);
-    } catch (RuntimeException e) {
-      throw e;
-    } catch (Exception e) {
-      throw new IllegalArgumentException("the function must only call a method", e);
+      encoded = result.get();
+    } catch (ExecutionException e) {
+      throw CallerStack.addTo(Objects.requireNonNullElse(e.getCause(), e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CancellationException(
+          "interrupted while waiting for "
+              + call.operation()
+              + (call.operation().isQuery() ? "" : ", which may still take effect"));
     }
-    if (returned != IGNORED && !Objects.equals(returned, recorder.placeholder)) {
-      throw usesResult(recorder.operation(), null);
-    }
-    return recorder;
-  }
-
-  private IllegalArgumentException usesResult(
-      Operation operation, @Nullable NullPointerException cause) {
-    return new IllegalArgumentException(
-        "the function must return the result of "
-            + describe(operation)
-            + " unchanged, because it isn't known yet. To process it, use the future, for example"
-            + " with thenApply; to ignore it, use runAsync",
-        cause);
-  }
-
-  /** Handles the calls of {@link #local}. */
-  private @Nullable Object queryLocally(
-      Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Exception {
-    if (method.getDeclaringClass() == Object.class) {
-      return callObjectMethod(proxy, method, orEmpty(arguments));
-    }
-    Operation operation = state.operation(method);
-    if (!operation.isQuery()) {
-      throw new UnsupportedOperationException(
-          describe(operation) + " is a command: only the log can change a replica");
-    }
-    if (owner.isClient()) {
-      throw new UnsupportedOperationException("a client has no replica: use sync or async");
-    }
-    Bytes reply = owner.machine().query(state, operation, orEmpty(arguments));
-    return operation.readReply(new ValueInput(reply));
-  }
-
-  /** Handles {@code toString}, {@code equals} and {@code hashCode} of a proxy. */
-  private Object callObjectMethod(Object proxy, Method method, @Nullable Object[] arguments) {
-    return switch (method.getName()) {
-      case "equals" -> proxy == arguments[0];
-      case "hashCode" -> System.identityHashCode(proxy);
-      default -> "replicated object " + state.name();
-    };
-  }
-
-  /** Executes the calls of a proxy. */
-  private final class Caller implements InvocationHandler {
-    private final ReadMode mode;
-    private final long term;
-    private final Supplier<Duration> timeout;
-    private final @Nullable TaskSession task;
-
-    Caller(ReadMode mode, long term, Supplier<Duration> timeout) {
-      this(mode, term, timeout, null);
-    }
-
-    Caller(ReadMode mode, long term, Supplier<Duration> timeout, @Nullable TaskSession task) {
-      this.task = task;
-      this.mode = mode;
-      this.term = term;
-      this.timeout = timeout;
-    }
-
-    @Override
-    public @Nullable Object invoke(
-        Object proxy, Method method, @Nullable Object @Nullable [] arguments) throws Throwable {
-      if (method.getDeclaringClass() == Object.class) {
-        return callObjectMethod(proxy, method, orEmpty(arguments));
-      }
-      Operation operation = state.operation(method);
-      Bytes reply;
-      try {
-        reply = send(mode, term, operation, arguments, timeout.get(), task).get();
-      } catch (ExecutionException e) {
-        throw CallerStack.addTo(e.getCause() == null ? e : e.getCause());
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new CancellationException(
-            "interrupted while waiting for %s%s"
-                .formatted(
-                    describe(operation),
-                    operation.isQuery() ? "" : ", which may still take effect"));
-      }
-      return operation.readReply(new ValueInput(reply));
-    }
-  }
-
-  /** Records the only call of a proxy. */
-  private final class Recorder implements InvocationHandler {
-    private @Nullable Operation operation;
-    private @Nullable Object @Nullable [] arguments;
-
-    /** The function receives this value instead of the result. */
-    private @Nullable Object placeholder;
-
-    Operation operation() {
-      if (operation == null) {
-        throw new IllegalArgumentException("the function must call a method of " + state.type());
-      }
-      return operation;
-    }
-
-    @Override
-    public @Nullable Object invoke(
-        Object proxy, Method method, @Nullable Object @Nullable [] given) {
-      if (method.getDeclaringClass() == Object.class) {
-        return callObjectMethod(proxy, method, orEmpty(given));
-      }
-      if (operation != null) {
-        throw new IllegalArgumentException("the function must call only one method");
-      }
-      operation = state.operation(method);
-      arguments = given;
-      placeholder = placeholder(method.getReturnType());
-      return placeholder;
-    }
-
-    /** A proxy can't return null for a primitive type. A number other than 0 also reveals a multiplication. */
-    private static @Nullable Object placeholder(Class<?> type) {
-      if (!type.isPrimitive() || type == void.class) {
-        return null;
-      }
-      Object value = Array.newInstance(type, 1);
-      if (type != boolean.class && type != char.class) {
-        Array.setByte(value, 0, (byte) 113);
-      }
-      return Array.get(value, 0);
-    }
+    return call.operation().decodeResult(encoded);
   }
 }

@@ -1,7 +1,6 @@
 package io.balsa.raft.recipes;
 
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.ReadMode;
 import io.balsa.raft.client.ClientService;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.Bytes;
@@ -10,8 +9,6 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.recipes.format.Shapes;
-import io.balsa.raft.recipes.format.ValueFormat;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
@@ -22,7 +19,9 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -41,9 +40,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>All nodes must add the same objects before the node starts. The objects must be deterministic, like any state
- * machine. New versions of an application can add objects, methods, and components of records. During a rolling upgrade,
- * these are refused until all members run the new version. A version that can't read the existing data doesn't start: see
- * {@link #start}.
+ * machine. New versions of an application can add objects, methods and fields; see {@link #setVersion}.
  *
  * <p>Thread-safe, except {@link #add}. The methods of {@link StateMachine} are for the node only.
  */
@@ -65,15 +62,14 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
         }
       };
 
-  private final Shapes shapes;
-
   private final List<ReplicatedObject<?>> objects = new ArrayList<>();
   private final SortedMap<String, StateMachine<Bytes>> hosted = new TreeMap<>();
   private final List<ReplicatedLocks> locks = new ArrayList<>();
 
-  /** Completes when local queries no longer wait after the start of the node. Workers and listeners begin then. */
-  private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
+  private final Map<String, Integer> requiredVersions = new HashMap<>();
+  private final CompletableFuture<Void> connected = new CompletableFuture<>();
 
+  private volatile int version;
   private volatile Duration timeout = Duration.ofSeconds(30);
   private volatile SessionLimits limits = LIMITS;
   private volatile @Nullable Machines machines;
@@ -82,53 +78,62 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   /** The state machine of the objects, and its wrapper with sessions. */
   private record Machines(ObjectsMachine objects, SessionStateMachine<Bytes> sessions) {}
 
-  public ReplicatedObjects() {
-    this(ValueFormat.STANDARD);
-  }
-
-  /** @param format supports additional types as parameters, results and state */
-  public ReplicatedObjects(ValueFormat format) {
-    this.shapes = new Shapes(format);
+  /** Like {@link #add(String, Class, Object, Codec)}, with {@link Codec#json()}. */
+  public <T> ReplicatedObject<T> add(String name, Class<T> type, T object) {
+    return add(name, type, object, Codec.json());
   }
 
   /**
    * Adds an object. All methods of the interface are commands, which run on every node, except those with the annotation
-   * {@link Query}.
+   * {@link Query}. The log identifies a method by its name and its number of parameters.
    *
    * @param name the name of the object in the log, which must never change
    * @param object the initial state, which must implement {@link Savable}
-   * @throws InvalidConfigException if the name is in use, if the interface or the state has an unsupported type, or if a
-   *     declared exception has no constructor with a message as its only parameter
+   * @throws InvalidConfigException if the name is in use, if the codec doesn't support a type of the interface or the state,
+   *     or if a declared exception has no constructor with a message as its only parameter
    */
-  public <T> ReplicatedObject<T> add(String name, Class<T> type, T object) {
-    if (machines != null) {
-      throw new IllegalStateException("objects must be added before the node starts");
-    }
-    ReplicatedObject<T> added =
-        new ReplicatedObject<>(
-            this,
-            new ObjectState<>(name, type, object, shapes),
-            new ChangeListeners(task -> connection().listenerLane().execute(task), caughtUp));
+  public <T> ReplicatedObject<T> add(String name, Class<T> type, T object, Codec codec) {
+    return addTyped(name, type, object, new ValueType.Factory(codec, Map.of()));
+  }
+
+  private <T> ReplicatedObject<T> addTyped(
+      String name, Class<T> type, T object, ValueType.Factory types) {
+    Operations<T> operations = new Operations<>(name, type, types);
+    Channel channel = addMachine(name, new TypedMachine(operations, object, types, () -> version));
+    ReplicatedObject<T> added = new ReplicatedObject<>(this, operations, channel);
     objects.add(added);
     return added;
   }
 
   /** Adds a state machine, which may be {@link StateMachine.Timed} and a {@link SessionListener}. */
   Channel addMachine(String name, StateMachine<Bytes> machine) {
-    if (machines != null) {
-      throw new IllegalStateException("objects must be added before the node starts");
-    }
+    requireUnstarted();
     if (hosted.putIfAbsent(name, machine) != null) {
       throw new InvalidConfigException("there already is an object with the name " + name);
     }
-    return new ObjectChannel(this, name);
+    return new ObjectChannel(this, name, name);
   }
 
-  /** Adds a map. Keys and values can have any type of the format; see {@link ValueFormat}. */
+  private void requireUnstarted() {
+    if (machines != null) {
+      throw new IllegalStateException("objects and versions must be set before the node starts");
+    }
+  }
+
+  /** Like {@link #addMap(String, Class, Class, Codec)}, with {@link Codec#json()}. */
   public <K, V> ReplicatedMap<K, V> addMap(String name, Class<K> key, Class<V> value) {
-    MapState state = new MapState();
-    return new ReplicatedMap<>(
-        this, add(name, MapOperations.class, state), state, shapes.of(key), shapes.of(value));
+    return addMap(name, key, value, Codec.json());
+  }
+
+  /** Adds a map. Throws an {@link InvalidConfigException} if the name is in use, or the codec doesn't support a type. */
+  @SuppressWarnings("unchecked") // A class literal has no type arguments.
+  public <K, V> ReplicatedMap<K, V> addMap(String name, Class<K> key, Class<V> value, Codec codec) {
+    ValueType.Factory types = new ValueType.Factory(codec, Map.of("K", key, "V", value));
+    ValueType keys = types.of(key, "a key of " + name);
+    ValueType values = types.of(value, "a value of " + name);
+    MapState<K, V> state = new MapState<>();
+    Class<MapOperations<K, V>> type = (Class<MapOperations<K, V>>) (Class<?>) MapOperations.class;
+    return new ReplicatedMap<>(addTyped(name, type, state, types), state, keys, values);
   }
 
   /** Adds a counter, which starts at 0. */
@@ -160,11 +165,38 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   @SuppressWarnings("unchecked") // The type is checked.
   public <T> ReplicatedObject<T> get(String name, Class<T> type) {
     for (ReplicatedObject<?> object : objects) {
-      if (object.state().name().equals(name) && object.state().type() == type) {
+      if (object.is(name, type)) {
         return (ReplicatedObject<T>) object;
       }
     }
     throw new IllegalArgumentException("there is no object " + name + " of the type " + type);
+  }
+
+  /**
+   * Sets the version of this application, before the node starts. Default: 0. Raise it with each release that adds objects,
+   * commands or fields, and mark these with {@link Since} or {@link #requireVersion}. They are refused until all members run
+   * the version; from then on, a member with a lower one stops. Clients need no version.
+   */
+  public void setVersion(int value) {
+    requireUnstarted();
+    if (value < 0) {
+      throw new InvalidConfigException("the version must not be negative, but was " + value);
+    }
+    version = value;
+  }
+
+  /**
+   * Refuses all commands of an object until all members run this {@linkplain #setVersion version}. Use it for a new object,
+   * and for types that can't carry {@link Since}, such as protobuf's messages.
+   *
+   * @throws InvalidConfigException unless the object has been added
+   */
+  public void requireVersion(String name, int required) {
+    requireUnstarted();
+    if (!hosted.containsKey(name)) {
+      throw new InvalidConfigException("there is no object " + name + ": add it first");
+    }
+    requiredVersions.merge(name, required, Math::max);
   }
 
   /**
@@ -219,8 +251,8 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   /**
    * Connects the objects with their node, so that they can be called.
    *
-   * <p>The future completes when the group has accepted this version of the application, and this node has applied all
-   * earlier commands. It fails with a {@link io.balsa.raft.model.NodeStoppedException} if the node stops, for example
+   * <p>The future completes when the session is open, and this node has applied all earlier commands.
+   * It fails with a {@link io.balsa.raft.model.NodeStoppedException} if the node stops, for example
    * because this version can't read the existing data. All calls then fail, too.
    *
    * @param limits the limits of the session. With {@link SessionLimits#DEFAULT}, only 256 commands are in flight at a time,
@@ -231,10 +263,6 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     this.limits = limits;
     MemberConnection opened = new MemberConnection(node, machine(), limits);
     open(opened);
-    var unused =
-        opened
-            .query(ReadMode.LOCAL, () -> true, opened.limit("the start", TimeLimit.NONE))
-            .whenComplete((result, failure) -> caughtUp.complete(null));
     node.beforeClose(this::close);
     return opened.session().thenApply(session -> null);
   }
@@ -248,13 +276,12 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
    * Connects the objects of a process that isn't a member. It adds the objects that it needs as the members do, which must
    * {@link #serve} them. Closing the client closes the objects.
    *
-   * <p>The future completes when the session is open. It fails with an {@link InvalidConfigException} unless all members
-   * support this version of the objects. All commands then fail, too.
+   * <p>The future completes when the session is open. A client may be newer than the members, which refuse
+   * the calls that they don't support yet.
    */
   public CompletableFuture<Void> connect(RaftClient client, GroupId group) {
     var unused = machine(); // No more objects can be added.
-    open(new ClientConnection(client.runtime(), client.group(group, ENCODED), shapes.schema()));
-    caughtUp.complete(null);
+    open(new ClientConnection(client.runtime(), client.group(group, ENCODED)));
     client.beforeClose(this::close);
     return connection().session().thenApply(session -> null);
   }
@@ -273,10 +300,15 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     connection = opened;
     opened.open();
     locks.forEach(each -> each.onConnected(opened));
+    connected.complete(null);
   }
 
-  boolean isClient() {
-    return connection instanceof ClientConnection;
+  /** Queries this member's replica. Called on the apply thread. */
+  Bytes queryReplica(String name, Bytes query) {
+    if (connection instanceof ClientConnection) {
+      throw new UnsupportedOperationException("a client has no replica: use sync or async");
+    }
+    return machine().query(name, query);
   }
 
   MemberConnection member() {
@@ -286,8 +318,8 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     throw new IllegalStateException("these objects belong to a client, not to a member");
   }
 
-  CompletableFuture<Void> caughtUp() {
-    return caughtUp;
+  CompletableFuture<Void> connected() {
+    return connected;
   }
 
   Connection connection() {
@@ -311,9 +343,7 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   private synchronized Machines createMachines() {
     Machines current = machines;
     if (current == null) {
-      SortedMap<String, ObjectState<?>> states = new TreeMap<>();
-      objects.forEach(object -> states.put(object.state().name(), object.state()));
-      ObjectsMachine created = new ObjectsMachine(states, hosted, shapes.schema());
+      ObjectsMachine created = new ObjectsMachine(hosted, requiredVersions, version);
       current = new Machines(created, new SessionStateMachine<>(created, ENCODED));
       machines = current;
     }
@@ -326,10 +356,19 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   }
 
   @Override
+  public int version() {
+    return machines().sessions().version();
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return machines().sessions().requiredVersion(command);
+  }
+
+  @Override
   public SessionResult<Bytes> apply(EntryId id, Bytes command) {
     SessionResult<Bytes> result = machines().sessions().apply(id, command);
     machine().publishChanges();
-    objects.forEach(ReplicatedObject::publishChanges);
     return result;
   }
 
@@ -338,7 +377,6 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
       List<Entry> commands, EntryId through, Results<SessionResult<Bytes>> results) {
     machines().sessions().applyAll(commands, through, results);
     machine().publishChanges();
-    objects.forEach(ReplicatedObject::publishChanges);
   }
 
   @Override
@@ -350,7 +388,6 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     machines().sessions().restore(meta, snapshot);
     machine().publishChanges();
-    objects.forEach(ReplicatedObject::publishChanges);
   }
 
   @Override

@@ -4,15 +4,15 @@ package io.balsa.raft.recipes;
  * A replicated object whose state can be saved in snapshots. Its state must depend only on the commands; see
  * {@code docs/library/replicated-objects.md}.
  *
- * @param <S> the saved state: a record, or any other type of
- *     {@link io.balsa.raft.recipes.format.ValueFormat}. Later versions of a record can have more components at the end,
- *     which are null, 0 or empty if an older version has saved the state
+ * @param <S> the saved state: a record, or any other type that the object's {@link Codec} supports. Later versions of a
+ *     record can have more components, which are null, 0 or empty if an older version has saved the state
  */
 public interface Savable<S> {
 
   /**
    * Returns a copy of the state. Must be fast, because no commands run meanwhile. Another thread encodes the copy later,
-   * so it must not change: use {@code List.copyOf} or similar methods for mutable collections.
+   * so it must not change: copy mutable collections, in a way that keeps their order. If the codec can't store the
+   * state whole, the node stops.
    */
   S save();
 

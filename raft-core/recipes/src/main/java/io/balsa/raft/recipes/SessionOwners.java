@@ -1,8 +1,10 @@
 package io.balsa.raft.recipes;
 
-import io.balsa.raft.recipes.format.ValueInput;
-import io.balsa.raft.recipes.format.ValueOutput;
+import io.balsa.raft.spi.Snapshot;
+import java.io.DataInputStream;
+import java.io.IOException;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -32,19 +34,21 @@ final class SessionOwners {
     }
   }
 
-  void writeTo(ValueOutput out) {
-    out.writeUnsigned(nodes.size());
-    nodes.forEach(
-        (session, node) -> {
-          out.writeUnsigned(session);
-          out.writeText(node);
-        });
+  Snapshot capture() {
+    SortedMap<Long, String> captured = nodes;
+    return sink -> {
+      sink.writeInt(captured.size());
+      for (Map.Entry<Long, String> owner : captured.entrySet()) {
+        sink.writeLong(owner.getKey());
+        sink.writeUTF(owner.getValue());
+      }
+    };
   }
 
-  void readFrom(ValueInput in) {
+  void restore(DataInputStream snapshot) throws IOException {
     SortedMap<Long, String> restored = new TreeMap<>();
-    for (int i = in.readSize(); i > 0; i--) {
-      restored.put(in.readUnsigned(), in.readText());
+    for (int i = snapshot.readInt(); i > 0; i--) {
+      restored.put(snapshot.readLong(), snapshot.readUTF());
     }
     nodes = restored;
   }

@@ -9,7 +9,6 @@ import io.balsa.raft.session.SessionException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -58,7 +57,7 @@ final class Worker<T> {
     thread.start();
   }
 
-  /** Called on the apply thread. */
+  /** Doesn't block. */
   void onChange() {
     changes.release();
   }
@@ -114,17 +113,15 @@ final class Worker<T> {
   }
 
   private static boolean isFinal(Throwable failure) {
-    Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
-    return cause instanceof NodeStoppedException
-        || (cause instanceof SessionException ended
+    return failure instanceof NodeStoppedException
+        || (failure instanceof SessionException ended
             && ended.reason() == SessionException.Reason.CLOSED);
   }
 
   private static boolean isRemoved(Throwable failure) {
-    Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
-    return (cause instanceof SessionException ended
+    return (failure instanceof SessionException ended
             && ended.reason() == SessionException.Reason.NOT_A_MEMBER)
-        || (cause instanceof ReadFailedException read
+        || (failure instanceof ReadFailedException read
             && read.reason() == RejectReason.NOT_A_MEMBER);
   }
 

@@ -8,7 +8,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionResult;
 import java.util.List;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -46,8 +45,7 @@ final class AbandonedSessionTest {
       RaftNode<SessionResult<Bytes>> node = group.node(0);
       ObjectsMachine machine = process.objects.machine();
       RaftSession<Bytes> previous = RaftSession.open(node).join();
-      Bytes declaration =
-          machine.encodeDeclaration(previous.id(), "n0", true, new TreeSet<>(List.of("n0")));
+      Bytes declaration = ObjectsMachine.encodeOwner(previous.id(), "n0");
       assertThat(previous.propose(declaration).join()).isEqualTo(Bytes.EMPTY);
       assertThat(machine.sessions()).containsEntry(previous.id(), "n0");
 

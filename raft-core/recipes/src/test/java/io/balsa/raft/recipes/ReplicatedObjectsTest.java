@@ -150,7 +150,7 @@ final class ReplicatedObjectsTest {
     Account account = banks.get(0).account.sync();
     assertThatThrownBy(() -> account.rename(null))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("argument 1 of rename is null; use an Optional instead");
+        .hasMessage("argument 1 of account.rename is null; use an Optional instead");
   }
 
   /** The call would wait for a command that can't be applied before it returns. */
@@ -428,13 +428,12 @@ final class ReplicatedObjectsTest {
     List<Call<Account, ?>> functions =
         List.of(
             each -> each.deposit(1) + 100,
-            each -> each.deposit(1) * 2,
             each -> List.of(each.deposit(1)),
-            each -> each.history().size());
+            each -> each.deposit(1) + each.deposit(1));
     for (Call<Account, ?> function : functions) {
       assertThatThrownBy(() -> account.async(function))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageMatching("the function must return the result of account.* with thenApply.*");
+          .hasMessageMatching("the function must call one method of account.* with thenApply");
     }
     assertThat(account.runAsync(each -> each.deposit(1))).succeedsWithin(TIMEOUT);
   }
@@ -482,8 +481,7 @@ final class ReplicatedObjectsTest {
     ReplicatedObjects objects = new ReplicatedObjects();
     assertThatThrownBy(() -> objects.add("box", Box.class, new BoxState()))
         .isInstanceOf(InvalidConfigException.class)
-        .hasMessageContainingAll(
-            "a parameter of box.add: ", "Item.content: java.lang.Object can't");
+        .hasMessageContainingAll("argument 1 of box.add", "Item.content: java.lang.Object has");
     assertThatThrownBy(() -> objects.add("job", Job.class, new JobState()))
         .isInstanceOf(InvalidConfigException.class)
         .hasMessageContainingAll("job.run declares ", "ExitException", "add a constructor");

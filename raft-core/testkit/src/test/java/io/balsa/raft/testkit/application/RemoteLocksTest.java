@@ -209,12 +209,4 @@ final class RemoteLocksTest {
     runtime.advance(ofSeconds(5));
     assertThat(runtime.join(locks.leader("x"))).isEmpty();
   }
-
-  @Test
-  void clientThatIsNewerThanTheMembersIsRefused() {
-    Client newer = new Client();
-    var unused = newer.objects.addCounter("new");
-    assertThatThrownBy(() -> runtime.join(newer.objects.connect(newer.client)))
-        .hasMessageContaining("upgrade all");
-  }
 }
