@@ -15,6 +15,7 @@ import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +96,18 @@ final class CommandVersionTest {
     assertThat(old.stopped()).isCompletedExceptionally();
     assertThat(counter.count).isZero();
     assertThat(propose(b.restart().open(2, List.of()), 2)).endsWith("result=3]");
+  }
+
+  @Test
+  void recoveryByARemovedMemberKeepsTheVersion() {
+    RaftNode<Long> node = upgradeWithoutC();
+    c.open(1, all);
+    assertThat(propose(node, 1)).startsWith("Committed");
+    runtime.join(node.removeMember(c.id));
+    runtime.advance(PAUSE);
+
+    c.restart().host.makeOnlyVoter(GROUP, Optional.empty());
+    assertThatThrownBy(() -> c.open(0, all)).hasMessageContaining("Upgrade this node");
   }
 
   @Test
