@@ -3,6 +3,7 @@ package io.balsa.spring;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.recipes.JobLeases;
 import io.balsa.raft.recipes.ReplicatedCounter;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.raft.recipes.ReplicatedMap;
@@ -41,7 +42,7 @@ import org.springframework.core.annotation.Order;
 public class RaftAutoConfiguration {
 
   /** The starter's objects. They don't depend on the class path, because all processes must have the same. */
-  record StarterObjects(ReplicatedLocks locks, ReplicatedObject<JobLeases> jobs) {}
+  record StarterObjects(ReplicatedLocks locks, JobLeases jobs) {}
 
   @Bean
   @ConditionalOnMissingBean(StateMachine.class)
@@ -59,8 +60,7 @@ public class RaftAutoConfiguration {
       List<ReplicatedMap<?, ?>> maps,
       List<ReplicatedCounter> counters) {
     return new StarterObjects(
-        objects.addLocks("balsa-locks", properties.lockTtl()),
-        objects.add("balsa-jobs", JobLeases.class, new JobLeases.State()));
+        objects.addLocks("balsa-locks", properties.lockTtl()), objects.addJobLeases("balsa-jobs"));
   }
 
   /** Starts the node, after the objects were added. Spring closes it after all beans that use it. */
@@ -112,5 +112,12 @@ public class RaftAutoConfiguration {
   ReplicatedLocks replicatedLocks(
       StarterObjects objects, List<RaftNode<?>> node, List<ClientConnection> client) {
     return objects.locks();
+  }
+
+  /** Depends on the locks, and so on their node or client. */
+  @Bean
+  @ConditionalOnBean(ReplicatedObjects.class)
+  JobLeases raftJobLeases(StarterObjects objects, ReplicatedLocks connected) {
+    return objects.jobs();
   }
 }

@@ -1,9 +1,8 @@
 package io.balsa.spring;
 
+import io.balsa.raft.recipes.JobLeases;
 import io.balsa.raft.recipes.ReplicatedLocks;
 import io.balsa.spring.RaftAutoConfiguration.StarterObjects;
-import java.util.concurrent.CompletableFuture;
-import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -14,7 +13,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.annotation.Order;
 import org.springframework.integration.support.locks.LockRegistry;
 
@@ -65,16 +63,8 @@ public class RaftLocksAutoConfiguration {
   @ConditionalOnMissingBean(LockProvider.class)
   static class ShedLock {
     @Bean
-    ExtensibleLockProvider raftLockProvider(
-        StarterObjects objects, ReplicatedLocks connected, ConfigurableApplicationContext context) {
-      CompletableFuture<Void> closing = new CompletableFuture<>();
-      context.addApplicationListener(
-          event -> {
-            if (event instanceof ContextClosedEvent && context.equals(event.getSource())) {
-              closing.complete(null);
-            }
-          });
-      return config -> JobLock.acquire(objects.jobs(), closing, config);
+    RaftLockProvider raftLockProvider(JobLeases leases, ConfigurableApplicationContext context) {
+      return new RaftLockProvider(leases, context);
     }
   }
 }

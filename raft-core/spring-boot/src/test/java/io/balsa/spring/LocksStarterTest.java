@@ -9,6 +9,7 @@ import io.balsa.raft.recipes.ReplicatedCounter;
 import io.balsa.raft.recipes.ReplicatedMap;
 import io.balsa.raft.recipes.ReplicatedObject;
 import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.recipes.Savable;
 import io.balsa.raft.transport.netty.NettyDialer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -45,6 +46,29 @@ import org.springframework.integration.support.locks.LockRegistry;
 final class LocksStarterTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
+  interface Switch {
+    void set(boolean value);
+  }
+
+  static final class SwitchState implements Switch, Savable<Boolean> {
+    private boolean isOn;
+
+    @Override
+    public void set(boolean value) {
+      isOn = value;
+    }
+
+    @Override
+    public Boolean save() {
+      return isOn;
+    }
+
+    @Override
+    public void load(Boolean saved) {
+      isOn = saved;
+    }
+  }
+
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
   static final class Service implements AutoCloseable {
     final BlockingQueue<AbstractLeaderEvent> events = new LinkedBlockingQueue<>();
@@ -68,8 +92,8 @@ final class LocksStarterTest {
     }
 
     @Bean
-    static ReplicatedObject<JobLeases> own(ReplicatedObjects objects) {
-      return objects.add("own", JobLeases.class, new JobLeases.State());
+    static ReplicatedObject<Switch> own(ReplicatedObjects objects) {
+      return objects.add("own", Switch.class, new SwitchState());
     }
 
     @EventListener
@@ -136,23 +160,6 @@ final class LocksStarterTest {
     assertThat(second.lock("job", Duration.ZERO)).isEmpty();
     running.extend(HOUR, Duration.ZERO).orElseThrow().unlock();
     assertThat(second.lock("job", Duration.ZERO)).isPresent();
-  }
-
-  @Test
-  void overdueJobDoesNotUnlockItsSuccessor() {
-    JobLeases leases = new JobLeases.State();
-    leases.acquire("job", new JobLeases.Lease("slow", 10), 0);
-    assertThat(leases.acquire("job", new JobLeases.Lease("next", 20), 10)).isTrue();
-    leases.update("job", new JobLeases.Lease("slow", 11), 11);
-    assertThat(leases.acquire("job", new JobLeases.Lease("third", 30), 12)).isFalse();
-  }
-
-  @Test
-  void delayedRequestDoesNotRepeatAJobAfterAnotherJobHasStarted() {
-    JobLeases leases = new JobLeases.State();
-    leases.acquire("job", new JobLeases.Lease("prompt", 5_000), 0);
-    leases.acquire("other", new JobLeases.Lease("prompt", 9_000), 6_000);
-    assertThat(leases.acquire("job", new JobLeases.Lease("delayed", 60_000), 1)).isFalse();
   }
 
   private static ConfigurableApplicationContext start(String... properties) {

@@ -161,6 +161,11 @@ public final class ReplicatedObjects implements StateMachine<SessionResult<Bytes
     return added;
   }
 
+  /** Adds leases for scheduled jobs. */
+  public JobLeases addJobLeases(String name) {
+    return new JobLeases(addMachine(name, new JobLeaseMachine()), this::timeout);
+  }
+
   /** Returns an object by its name. Throws an {@link IllegalArgumentException} if there is none with this type. */
   @SuppressWarnings("unchecked") // The type is checked.
   public <T> ReplicatedObject<T> get(String name, Class<T> type) {

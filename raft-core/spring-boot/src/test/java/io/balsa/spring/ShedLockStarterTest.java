@@ -1,0 +1,115 @@
+package io.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.recipes.JobLeases;
+import io.balsa.raft.spi.Transport;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+/** ShedLock's provider on a single member. The build runs the tests with Spring Boot 3 and 4. */
+@Timeout(120)
+final class ShedLockStarterTest {
+  @TempDir Path directory;
+
+  @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
+  static final class Application {
+    @Bean
+    static Transport transport() {
+      return new MemoryNetwork().transport(NodeId.of("n1"));
+    }
+  }
+
+  static final class LongJobs {
+    @Bean(destroyMethod = "shutdownNow")
+    static ScheduledExecutorService executor() {
+      return Executors.newSingleThreadScheduledExecutor();
+    }
+
+    @Bean
+    static LockProvider keptAlive(
+        JobLeases leases, ConfigurableApplicationContext context, ScheduledExecutorService timer) {
+      return new KeepAliveLockProvider(new RaftLockProvider(leases, context), timer);
+    }
+  }
+
+  @AfterEach
+  void resetClock() {
+    ClockProvider.setClock(Clock.systemUTC());
+  }
+
+  @Test
+  void wrappedProviderReplacesTheStarters() {
+    try (var context = start(LongJobs.class, Application.class)) {
+      // With a second bean, even a primary one, ShedLock fails each job that doesn't name its own.
+      assertThat(context.getBeanNamesForType(LockProvider.class)).containsExactly("keptAlive");
+      LockProvider jobs = context.getBean(LockProvider.class);
+      SimpleLock running = lock(jobs, "job").orElseThrow();
+      assertThat(lock(jobs, "job")).isEmpty();
+      running.unlock();
+      assertThat(lock(jobs, "job")).isPresent();
+    }
+  }
+
+  @Test
+  void clocksOfCallersEndNoLock() {
+    try (var context = start(Application.class)) {
+      LockProvider jobs = context.getBean(LockProvider.class);
+      assertThat(lock(jobs, "running")).isPresent();
+
+      ClockProvider.setClock(Clock.offset(Clock.systemUTC(), Duration.ofDays(1)));
+      assertThat(lock(jobs, "running")).isEmpty();
+      assertThat(lock(jobs, "other")).isPresent();
+
+      ClockProvider.setClock(Clock.offset(Clock.systemUTC(), Duration.ofDays(-1)));
+      assertThat(lock(jobs, "late")).isPresent();
+
+      resetClock();
+      assertThat(lock(jobs, "running")).isEmpty();
+      assertThat(lock(jobs, "late")).isEmpty();
+    }
+  }
+
+  @Test
+  void lockThatIsNeverReleasedEndsByTheGroupsClock() throws Exception {
+    try (var context = start(Application.class)) {
+      LockProvider jobs = context.getBean(LockProvider.class);
+      var unused = lock(jobs, "job").orElseThrow().extend(Duration.ofMillis(50), Duration.ZERO);
+      LifecycleStarterTest.await(() -> lock(jobs, "job").isPresent());
+    }
+  }
+
+  private static Optional<SimpleLock> lock(LockProvider jobs, String job) {
+    return jobs.lock(
+        new LockConfiguration(ClockProvider.now(), job, Duration.ofHours(1), Duration.ZERO));
+  }
+
+  private ConfigurableApplicationContext start(Class<?>... sources) {
+    return new SpringApplicationBuilder(sources)
+        .web(WebApplicationType.NONE)
+        .run(
+            "--balsa.raft.node-id=n1",
+            "--balsa.raft.peers.n1=n1:1",
+            "--balsa.raft.data-dir=" + directory);
+  }
+}
