@@ -71,6 +71,7 @@ final class RecoveryFencingTest {
     }
   }
 
+  @SuppressWarnings("NullAway.Init") // start sets the host and the node.
   private final class Machine {
     final NodeId id;
     MemoryLogStore log = new MemoryLogStore();
