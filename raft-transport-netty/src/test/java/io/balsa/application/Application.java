@@ -45,7 +45,8 @@ public final class Application {
         .transport(NettyTransport.between(self, addresses))
         .logStore(new MemoryLogStore())
         .snapshotStore(new MemorySnapshotStore())
-        .start();
+        .start()
+        .bootstrap();
   }
 
   private static InetSocketAddress address(String port) {

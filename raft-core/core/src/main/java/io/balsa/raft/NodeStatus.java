@@ -25,8 +25,7 @@ import java.util.SortedSet;
  * @param committedMembership the newest membership that this node knows to be committed. After a read barrier, it
  *     contains all changes that were completed before the barrier
  * @param matchIndex the index of the last entry that each peer is known to store; empty unless this node is the leader
- * @param missingVoters the initial voters of a new group that this node hasn't reached yet; empty once the node knows
- *     that the group has started
+ * @param missingVoters the hosts for which the bootstrap of the cluster waits
  * @param snapshotTransfers the snapshots that this node is receiving, sending, or waiting to send
  * @param stall the work that makes no progress on this node; empty if the node is healthy
  */
@@ -57,9 +56,8 @@ public record NodeStatus(
     return role == Role.LEADER;
   }
 
-  /** Whether a member must add this node before it can take part: it is new, or has lost its data. */
+  /** Whether a member must add this node before it can take part. */
   public boolean isWaitingToBeAdded() {
-    return participation == Participation.REFUSED
-        || (participation == Participation.BLANK && !membership.contains(self));
+    return participation == Participation.BLANK && !membership.contains(self);
   }
 }

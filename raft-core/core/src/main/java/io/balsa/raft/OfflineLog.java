@@ -30,9 +30,9 @@ public final class OfflineLog {
   private OfflineLog() {}
 
   /**
-   * Bootstraps a group with existing state. Call this method with the same arguments on each member. The first election
-   * then needs only a majority of the voters, whereas a group that is bootstrapped with {@code initialVoters} waits for
-   * all of them. The group isn't fenced: for the state of an earlier Raft group, use {@link #restore}.
+   * Bootstraps a group with existing state. Call this method with the same arguments on each member. A log that no host
+   * has used yet bootstraps a new cluster at its first start, together with a majority of the voters. The group isn't
+   * fenced: for the state of an earlier Raft group, use {@link #restore}.
    *
    * @param through the last entry that the existing state includes. The entry's term must be at least 1, and the state
    *     machine must report the entry as applied.

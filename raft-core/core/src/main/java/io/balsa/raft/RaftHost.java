@@ -1,11 +1,14 @@
 package io.balsa.raft;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
 import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
+import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
@@ -20,12 +23,14 @@ import io.balsa.raft.spi.Transport;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs any number of Raft groups, which share its threads, stores and transport. Thread-safe. If a store fails, all
  * groups stop. If a group's state machine fails, only this group stops; see {@link RaftNode#stopped}.
  */
+@SuppressWarnings("exports") // Applications don't need the annotations of Error Prone.
 public final class RaftHost implements AutoCloseable {
   private final HostDriver driver;
   private final RaftRuntime runtime;
@@ -38,6 +43,36 @@ public final class RaftHost implements AutoCloseable {
   /** Returns a builder for the host with this node id, which all its replicas share. */
   public static Builder builder(NodeId self) {
     return new Builder(self);
+  }
+
+  /**
+   * Bootstraps a new cluster with a random id. Call this method once, on one of the first hosts, as a step of the installation.
+   * <b>Don't call it at each start</b>: if these hosts lost their disks, they would bootstrap a second cluster.
+   *
+   * <p>The groups of a host do nothing until it belongs to a cluster. Later hosts, and hosts that have lost their disks, join the
+   * first cluster that contacts them. A directory never changes its cluster.
+   *
+   * <p>The bootstrap waits for the {@link RaftConfig.BootstrapQuorum}, and continues after a crash. The call has no effect if one
+   * of the hosts already belongs to a cluster. Doesn't block.
+   *
+   * @param firstHosts the hosts that may be initial voters without {@link Membership#directories}. The transport must know them
+   * @return this host; see {@link #cluster} for the result
+   * @throws IllegalArgumentException if this host belongs to no cluster, and isn't one of the first hosts
+   */
+  @CanIgnoreReturnValue
+  public RaftHost bootstrap(Collection<NodeId> firstHosts) {
+    driver.admission().bootstrap(firstHosts);
+    return this;
+  }
+
+  /** Returns a future that completes when this host belongs to a cluster, and fails if it stops first. Continuations must not block. */
+  public CompletableFuture<Cluster> cluster() {
+    return driver.admission().joined();
+  }
+
+  /** Returns the ids of this host's directory and cluster. Doesn't block. */
+  public HostIdentity identity() {
+    return driver.admission().identity();
   }
 
   /**
@@ -198,7 +233,6 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /** Replaces the protocol's trace log. Only for Balsa's test kit, because {@code CoreObserver} isn't exported. */
-    @SuppressWarnings("exports")
     public Builder observer(CoreObserver observer) {
       this.observer = observer;
       return this;

@@ -1,8 +1,10 @@
 package io.balsa.raft;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
@@ -41,6 +43,7 @@ import java.util.function.Supplier;
  *
  * @param <R> the type of a command's result
  */
+@SuppressWarnings("exports") // Applications don't need the annotations of Error Prone.
 public final class RaftNode<R> implements AutoCloseable {
   /** An election rarely takes longer than this number of election timeouts. */
   private static final int ELECTIONS = 5;
@@ -82,6 +85,24 @@ public final class RaftNode<R> implements AutoCloseable {
    */
   public void start() {
     driver.start();
+  }
+
+  /**
+   * Bootstraps a new cluster of this node's {@linkplain Builder#initialVoters initial voters}. Call this method once, on one of
+   * them, as a step of the installation, and <b>not at each start</b>; see {@link RaftHost#bootstrap}.
+   *
+   * @return this node
+   * @throws IllegalArgumentException if this node belongs to no cluster, and isn't an initial voter
+   */
+  @CanIgnoreReturnValue
+  public RaftNode<R> bootstrap() {
+    driver.admission().bootstrap(status().membership().voters());
+    return this;
+  }
+
+  /** Returns the ids of this node's directory and cluster. */
+  public HostIdentity identity() {
+    return driver.admission().identity();
   }
 
   /**
@@ -246,10 +267,8 @@ public final class RaftNode<R> implements AutoCloseable {
    *
    * <p>An {@link IllegalArgumentException} is thrown if the transport can't connect to one of the new endpoints.
    *
-   * <p>A removed node can be added again with its existing data. If a member's disk was replaced, remove the member and
-   * add it again as a learner, unless the leader readmits it automatically (see
-   * {@link io.balsa.raft.model.Participation}). A member that has lost the record of its votes could otherwise vote
-   * twice in a term.
+   * <p>A removed node can be added again with its existing data. A member whose disk was replaced needs no change: the leader makes it a learner until it has
+   * caught up.
    */
   public CompletableFuture<Outcome<Membership>> changeMembership(MembershipChange change) {
     PendingProposal<Membership> pending = new PendingProposal<>(driver);
@@ -413,7 +432,12 @@ public final class RaftNode<R> implements AutoCloseable {
           .orElseThrow(
               () ->
                   new IllegalStateException(
-                      "no leader was elected within " + timeout.toMillis() + " ms"));
+                      "no leader was elected within "
+                          + timeout.toMillis()
+                          + " ms"
+                          + (identity().cluster() == 0
+                              ? ". The cluster isn't bootstrapped; see RaftNode.bootstrap"
+                              : "")));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for a leader", e);
@@ -581,8 +605,8 @@ public final class RaftNode<R> implements AutoCloseable {
     }
 
     /**
-     * Sets the voters of a new group. Start every initial voter with the same set. By default, all of them must be
-     * running for the first election; see {@link RaftConfig.Builder#bootstrapQuorum}.
+     * Sets the voters of a new group. Start every initial voter with the same set. They wait until one of them is told to
+     * {@link RaftNode#bootstrap}, so the setting can stay in place.
      *
      * <p>A node that isn't in the set waits until it is added to the group; see {@link RaftNode#addMember}. All processes
      * can therefore use the same set, also those that are added later. The setting is ignored if the node's log store

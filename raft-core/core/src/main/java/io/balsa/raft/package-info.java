@@ -9,7 +9,7 @@
  * public static RaftNode<Long> start(
  *     Counter counter, NodeId self, Map<NodeId, InetSocketAddress> addresses, Path data) {
  *   return RaftNode.builder(self, counter)
- *       .initialVoters(addresses.keySet()) // used at the first start only
+ *       .initialVoters(addresses.keySet()) // they wait for one call of bootstrap()
  *       .transport(NettyTransport.between(self, addresses))
  *       .logStore(FileLogStore.at(data.resolve("log")))
  *       .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))

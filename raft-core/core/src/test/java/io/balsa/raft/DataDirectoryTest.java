@@ -1,11 +1,11 @@
 package io.balsa.raft;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
+import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import java.io.IOException;
@@ -24,20 +24,23 @@ final class DataDirectoryTest {
 
     assertThatThrownBy(() -> start("n2"))
         .isInstanceOf(InvalidConfigException.class)
-        .hasMessageStartingWith("the log in " + directory + " belongs to node n1, so n2 can't");
+        .hasMessageStartingWith("the log belongs to node n1")
+        .hasMessageContaining("so n2 can't use it");
 
     start("n1").close();
   }
 
   @Test
-  void damagedIdIsWrittenAgain() throws IOException {
+  void damagedIdentityIsRefused() throws IOException {
     start("n1").close();
-    Path owner = directory.resolve("owner");
-    String line = Files.readString(owner);
-    Files.writeString(owner, line.replace("n1", "n2"));
+    Path identity = directory.resolve("identity");
+    byte[] bytes = Files.readAllBytes(identity);
+    bytes[8] ^= 1;
+    Files.write(identity, bytes);
 
-    start("n1").close();
-    assertThat(owner).hasContent(line);
+    assertThatThrownBy(() -> start("n1"))
+        .isInstanceOf(DataCorruptionException.class)
+        .hasMessageContaining(identity.toString());
   }
 
   private RaftHost start(String name) {

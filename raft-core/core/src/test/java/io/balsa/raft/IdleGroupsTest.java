@@ -283,7 +283,8 @@ final class IdleGroupsTest {
               .logStore(store)
               .snapshotStore(new MemorySnapshotStore())
               .config(RaftConfig.builder().quiesceAfter(quiesceAfter).build())
-              .start();
+              .start()
+              .bootstrap(IDS);
     }
 
     boolean isQuiescent() {

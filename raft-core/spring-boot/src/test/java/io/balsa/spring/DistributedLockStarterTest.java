@@ -84,7 +84,8 @@ final class DistributedLockStarterTest {
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
             .start()
-            .openGroup(GroupId.DEFAULT, member, List.of(N1));
+            .openGroup(GroupId.DEFAULT, member, List.of(N1))
+            .bootstrap();
     runtime.join(member.connect(node));
     member.serve(ClientService.on(node.transport()));
     runtime.join(

@@ -38,6 +38,11 @@ public final class CounterExample implements Callable<Integer> {
       })
   private @Nullable Path certificates;
 
+  @Option(
+      names = "--bootstrap",
+      description = "Creates the cluster. Use it for one NAME, at the first start only.")
+  private boolean bootstraps;
+
   private CounterExample() {}
 
   public static void main(String[] args) {
@@ -57,7 +62,7 @@ public final class CounterExample implements Callable<Integer> {
         }
         new CounterTour(System.out).run();
       } else {
-        new CounterNode(System.out).run(name, Optional.ofNullable(certificates));
+        new CounterNode(System.out).run(name, Optional.ofNullable(certificates), bootstraps);
       }
       return 0;
     } catch (HarnessException | InvalidConfigException | StorageException e) {

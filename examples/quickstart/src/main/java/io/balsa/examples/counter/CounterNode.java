@@ -36,8 +36,11 @@ final class CounterNode {
     this.out = out;
   }
 
-  /** @param certificates the directory with the certificates; empty for connections without TLS */
-  void run(String name, Optional<Path> certificates) {
+  /**
+   * @param certificates the directory with the certificates; empty for connections without TLS
+   * @param bootstraps whether to bootstrap a new cluster of the three nodes
+   */
+  void run(String name, Optional<Path> certificates, boolean bootstraps) {
     if (ADDRESSES.keySet().stream().noneMatch(id -> id.value().equals(name))) {
       throw new HarnessException("unknown node " + name + "; nodes: " + ADDRESSES.keySet());
     }
@@ -50,6 +53,11 @@ final class CounterNode {
             .orElseGet(() -> EmbeddingExample.start(counter, self, ADDRESSES, data));
     Runtime.getRuntime().addShutdownHook(new Thread(node::close, "close-node"));
     node.addListener(this::printStatus);
+    if (bootstraps) {
+      node.bootstrap();
+    } else if (node.identity().cluster() == 0) {
+      out.println("Waiting for the cluster. To create a new one, start one node with --bootstrap.");
+    }
     out.println("Type a number to add it, or Ctrl-C to stop. Data directory: " + data);
     addTyped(node);
     // Standard input has ended. Keep the node running, so that it still counts towards the

@@ -52,6 +52,7 @@ final class CounterTour {
       addresses.put(NodeId.of("n" + (i + 1)), new InetSocketAddress("127.0.0.1", ports.get(i)));
     }
     addresses.keySet().forEach(self -> start(self, dir));
+    node(NodeId.of("n1")).bootstrap();
     NodeId leader = awaitAgreement();
     out.println(leader + " is the leader");
     addresses.keySet().forEach(self -> add(self, 5));

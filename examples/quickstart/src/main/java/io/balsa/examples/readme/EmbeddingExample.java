@@ -18,7 +18,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A replicated number. docs/library/getting-started.md quotes it. */
+/** A replicated number. docs/library/members.md quotes it. */
 public final class EmbeddingExample {
   private EmbeddingExample() {}
 
@@ -52,7 +52,7 @@ public final class EmbeddingExample {
   public static RaftNode<Long> start(
       Counter counter, NodeId self, Map<NodeId, InetSocketAddress> addresses, Path data) {
     return RaftNode.builder(self, counter)
-        .initialVoters(addresses.keySet()) // used at the first start only
+        .initialVoters(addresses.keySet()) // they wait for one call of bootstrap()
         .transport(NettyTransport.between(self, addresses))
         .logStore(FileLogStore.at(data.resolve("log")))
         .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))

@@ -8,7 +8,7 @@ import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
 import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 
-/** The counter of {@link EmbeddingExample} with exactly-once commands. docs/library/getting-started.md quotes it. */
+/** The counter of {@link EmbeddingExample} with exactly-once commands. docs/library/members.md quotes it. */
 public final class SessionExample {
   private SessionExample() {}
 

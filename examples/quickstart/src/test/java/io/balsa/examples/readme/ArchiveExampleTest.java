@@ -70,7 +70,8 @@ class ArchiveExampleTest {
                 .transport(new MemoryNetwork().transport(N1))
                 .logStore(FileLogStore.at(data.resolve("log")))
                 .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))
-                .start();
+                .start()
+                .bootstrap();
         Archiver archiver = archive(node, shared, timeline)) {
       node.awaitLeader(Duration.ofSeconds(30));
       archiver.flush().join();

@@ -28,7 +28,8 @@ class CounterCopyTest {
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
             .config(RaftConfig.builder().keepEntries(0).build())
-            .start()) {
+            .start()
+            .bootstrap()) {
       node.awaitLeader(Duration.ofSeconds(30));
       CounterCopy copy = new CounterCopy();
       EmbeddingExample.add(node, 5);

@@ -167,6 +167,7 @@ class ReadmeTest {
         RaftNode<Long> node2 = EmbeddingExample.start(counter2, N2, addresses, dir.resolve("2"));
         RaftNode<Long> node3 =
             EmbeddingExample.start(new Counter(), N3, addresses, dir.resolve("3"))) {
+      node.bootstrap();
       List.of(node, node2, node3).forEach(each -> each.awaitLeader(TIMEOUT));
 
       assertThat(EmbeddingExample.add(node, 5)).isInstanceOf(Outcome.Committed.class);
@@ -187,7 +188,8 @@ class ReadmeTest {
             .transport(network.transport(N1))
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
-            .start()) {
+            .start()
+            .bootstrap()) {
       assertThat(SessionExample.addAll(node, 5, 7)).isEqualTo(12);
       assertThat(SessionExample.addAll(node, 1)).isEqualTo(13);
     }

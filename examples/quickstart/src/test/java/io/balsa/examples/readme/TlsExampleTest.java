@@ -51,7 +51,7 @@ final class TlsExampleTest {
             TlsExample.start(new Counter(), N1, addresses, dir.resolve("1"), dir);
         RaftNode<Long> node2 =
             TlsExample.start(new Counter(), N2, addresses, dir.resolve("2"), dir)) {
-      node.awaitLeader(Duration.ofSeconds(20));
+      node.bootstrap().awaitLeader(Duration.ofSeconds(20));
       node2.awaitLeader(Duration.ofSeconds(20));
       assertThat(EmbeddingExample.add(node, 5)).isInstanceOf(Outcome.Committed.class);
     }

@@ -102,7 +102,7 @@ final class ResumedSnapshotProcessIT {
 
   /** Writes the state, compacts the log, and adds the receiver as a learner. */
   private void fill(RaftNode<Long> sender) {
-    sender.awaitLeader(PATIENCE);
+    sender.bootstrap().awaitLeader(PATIENCE);
     while (rows * ROW_BYTES < MEGABYTES << 20) {
       var last = sender.propose(Bytes.ofLong(rows++));
       if (rows % 64 == 0) {

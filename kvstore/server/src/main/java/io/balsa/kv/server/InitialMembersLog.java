@@ -5,12 +5,14 @@ import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.util.Collections;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -44,15 +46,18 @@ final class InitialMembersLog implements Consumer<NodeStatus> {
 
   @Override
   public void accept(NodeStatus status) {
-    SortedSet<NodeId> before = missing;
-    missing = status.missingVoters();
-    if (missing.equals(before)) {
-      return;
+    if (!status.missingVoters().isEmpty() && !status.missingVoters().equals(missing)) {
+      log.info(waiting(status.missingVoters()));
     }
-    if (!missing.isEmpty()) {
-      log.info(waiting(missing));
-    } else if (status.term() > 0) {
-      log.warn(starting(before));
+    missing = status.missingVoters();
+  }
+
+  /** Warns if this member has bootstrapped the cluster without some others. Thread-safe. */
+  void onBootstrapped(NodeId self, Cluster cluster) {
+    SortedSet<NodeId> absent = new TreeSet<>(descriptions.keySet());
+    absent.removeAll(cluster.founders().keySet());
+    if (!absent.isEmpty() && !absent.contains(self)) {
+      log.warn(starting(absent));
     }
   }
 

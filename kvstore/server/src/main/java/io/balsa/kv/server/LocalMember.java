@@ -262,9 +262,18 @@ public final class LocalMember {
     resources.add("the Raft host", host::close);
     directory.recordLogLocation();
     RaftNode<KvResult> node = host.createGroup(GroupId.DEFAULT, state, initialMembership(self));
-    node.addListener(
+    InitialMembersLog initialMembers =
         new InitialMembersLog(
-            self.origin(), config.initialCluster(), config.raft().bootstrapQuorum()));
+            self.origin(), config.initialCluster(), config.raft().bootstrapQuorum());
+    node.addListener(initialMembers);
+    // etcd's flags ask for the bootstrap. MemberBootstrap has checked that no peer knows better.
+    if (self.origin().isFounder() && node.identity().cluster() == 0) {
+      var unused =
+          host.cluster()
+              .thenAccept(
+                  cluster -> initialMembers.onBootstrapped(self.member().toNodeId(), cluster));
+      node.bootstrap();
+    }
     return node;
   }
 

@@ -1,15 +1,16 @@
 package io.balsa.kv.server;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /**
@@ -35,8 +36,13 @@ final class EarlyAcknowledgementBug implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
-    store.claim(node);
+  public Optional<Bytes> readIdentity() {
+    return store.readIdentity();
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    store.writeIdentity(identity);
   }
 
   @Override

@@ -273,6 +273,10 @@ public final class GroupDriver<R> {
     return host().memory().cachedBytes().get();
   }
 
+  public HostAdmission admission() {
+    return driver.admission();
+  }
+
   public Transport transport() {
     return host().peerSender().transport();
   }
@@ -431,7 +435,10 @@ public final class GroupDriver<R> {
             && !membership.membership().contains(node);
     return isExcluded
         ? Optional.of(
-            new GroupMessage(group(), PreVoteResponse.excluded(status.term(), membership.id())))
+            context
+                .host()
+                .peerSender()
+                .wrap(group(), PreVoteResponse.excluded(status.term(), membership.id())))
         : Optional.empty();
   }
 

@@ -5,7 +5,6 @@ import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.message.Message.ProposeRequest;
-import io.balsa.raft.message.Message.ReadIndexRequest;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -54,7 +53,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
   private final PendingTransfers transfers;
   private final MemberKindCheck kindCheck;
   private final ClockSkewLog clockSkewLog;
-  private final LostDiskLog lostDisks;
+
   private final ForwardedChanges forwardedChanges = new ForwardedChanges();
   private final PublishedStatus publishedStatus;
   private final ProgressMonitor progress;
@@ -123,7 +122,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     this.snapshotReceiver = new SnapshotReceiver(context, applier, snapshotCleaner);
     this.appends = new AppendSender(context);
     this.kindCheck = new MemberKindCheck(context);
-    this.lostDisks = new LostDiskLog(context);
+
     this.clockSkewLog = new ClockSkewLog(context.host(), context.group());
     this.transfers = new PendingTransfers(host.config().electionTimeoutNanos());
     this.publishedStatus = publishedStatus;
@@ -293,7 +292,7 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
     return core.commitIndex() - applier.appliedIndex();
   }
 
-  void receive(NodeId from, Message message, long now) {
+  void receive(NodeId from, long directory, Message message, long now) {
     if (message instanceof AppendRequest append
         && !append.entries().isEmpty()
         && isLogBacklogFull()) {
@@ -313,10 +312,8 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       snapshotSender.onResponse(from, response);
     } else if (!receiveForwardedChange(from, message, now)) {
       kindCheck.onMessage(message);
-      if (message instanceof ReadIndexRequest request && request.isFromBlankNode()) {
-        lostDisks.onBlankNode(from, publishedStatus.current(), now);
-      }
-      step(new Input.Received(from, message), now);
+
+      step(new Input.Received(from, directory, message), now);
     }
   }
 

@@ -5,6 +5,7 @@ import io.balsa.raft.message.Message.ProposeRejected;
 import io.balsa.raft.message.Message.ProposeRequest;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.NodeStoppedException;
@@ -64,6 +65,7 @@ public final class HostDriver implements AutoCloseable {
   private final HostContext context;
   private final Transport transport;
   private final StoredGroups storedGroups;
+  private final HostAdmission admission;
   private final HostEventHandler eventHandler;
   private final EventLoop eventLoop;
   private final Lane stopLane;
@@ -135,6 +137,12 @@ public final class HostDriver implements AutoCloseable {
             snapshotStore,
             this::fail);
     this.storedGroups = new StoredGroups(this, context);
+    this.admission =
+        new HostAdmission(
+            context,
+            input -> {
+              var unusedReport = onLoop(loop -> loop.onIdentified(input));
+            });
   }
 
   private void startStallDetector() {
@@ -167,9 +175,10 @@ public final class HostDriver implements AutoCloseable {
         new HostDriver(self, config, transport, logStore, snapshotStore, runtime, observer, onEnd);
     host.startStallDetector();
     try {
-      logStore.claim(self);
+      host.admission.recover();
       host.storedGroups.recover();
       transport.start(host.new InboundHandler());
+      host.admission.start();
     } catch (RuntimeException | Error e) {
       host.close();
       throw e;
@@ -239,6 +248,10 @@ public final class HostDriver implements AutoCloseable {
         storeCall.complete(null);
       }
     }
+  }
+
+  public HostAdmission admission() {
+    return admission;
   }
 
   public StoredGroups storedGroups() {
@@ -426,6 +439,7 @@ public final class HostDriver implements AutoCloseable {
     CompletableFuture<Void> idle =
         CompletableFuture.allOf(
             storeCall,
+            admission.stop(reason),
             eventLoop.stop(),
             context.writer().stop(reason),
             context.applyThreads().stop(),
@@ -474,7 +488,18 @@ public final class HostDriver implements AutoCloseable {
 
   private final class InboundHandler implements Transport.Inbound {
     @Override
-    public void onMessages(NodeId from, List<GroupMessage> messages) {
+    public HostIdentity identity() {
+      return admission.identity();
+    }
+
+    @Override
+    public void onMessages(NodeId from, List<GroupMessage> received) {
+      List<GroupMessage> messages = new ArrayList<>(received.size());
+      for (GroupMessage message : received) {
+        if (admission.admits(from, message)) {
+          messages.add(message);
+        }
+      }
       // The messages are split into small items, so that a full inbox doesn't drop a whole burst.
       for (int i = 0; i < messages.size(); i += MESSAGES_PER_ITEM) {
         int end = Math.min(messages.size(), i + MESSAGES_PER_ITEM);
@@ -499,7 +524,7 @@ public final class HostDriver implements AutoCloseable {
                 request.firstProposalId(),
                 request.commands().size(),
                 RejectReason.NO_LEADER);
-        onMessages(to, List.of(new GroupMessage(message.group(), rejection)));
+        onMessages(to, List.of(context.peerSender().wrap(message.group(), rejection)));
       }
     }
 

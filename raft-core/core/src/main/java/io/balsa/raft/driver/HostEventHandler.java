@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -35,6 +36,7 @@ final class HostEventHandler implements EventLoop.Handler {
   private final List<GroupEventHandler<?>> touched = new ArrayList<>();
 
   private long now;
+  private Optional<Input.Identified> identified = Optional.empty();
 
   private final LongAdder iterations = new LongAdder();
 
@@ -98,6 +100,15 @@ final class HostEventHandler implements EventLoop.Handler {
       groups.put(group.group(), group);
       memory.add(group.cache());
       touch(group);
+      group.step(identified.orElseThrow(), now);
+    }
+  }
+
+  void onIdentified(Input.Identified input) {
+    identified = Optional.of(input);
+    for (GroupEventHandler<?> group : groups.values()) {
+      touch(group);
+      group.step(input, now);
     }
   }
 

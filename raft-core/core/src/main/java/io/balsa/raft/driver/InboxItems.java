@@ -150,7 +150,7 @@ final class InboxItems {
         GroupEventHandler<?> group = loop.group(message.group());
         if (group != null) {
           loop.touch(group);
-          group.receive(from, message.message(), loop.now());
+          group.receive(from, message.sender().directory(), message.message(), loop.now());
         }
       }
     }

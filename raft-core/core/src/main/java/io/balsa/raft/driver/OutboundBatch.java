@@ -19,7 +19,7 @@ final class OutboundBatch {
   }
 
   void add(NodeId to, GroupId group, Message message) {
-    byPeer.computeIfAbsent(to, peer -> new ArrayList<>()).add(new GroupMessage(group, message));
+    byPeer.computeIfAbsent(to, peer -> new ArrayList<>()).add(peerSender.wrap(group, message));
   }
 
   void flush() {

@@ -3,6 +3,7 @@ package io.balsa.raft.driver;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.List;
 final class PeerSender {
   private final Transport transport;
   private volatile boolean open = true;
+  private volatile HostIdentity identity = HostIdentity.NONE;
 
   PeerSender(Transport transport) {
     this.transport = transport;
@@ -23,7 +25,20 @@ final class PeerSender {
   }
 
   void send(NodeId to, GroupId group, Message message) {
-    send(to, List.of(new GroupMessage(group, message)));
+    send(to, List.of(wrap(group, message)));
+  }
+
+  /** Adds this host's identity to a message. */
+  GroupMessage wrap(GroupId group, Message message) {
+    return new GroupMessage(group, message, identity);
+  }
+
+  HostIdentity identity() {
+    return identity;
+  }
+
+  void setIdentity(HostIdentity value) {
+    identity = value;
   }
 
   /** Like {@link Transport#execute}, but also returns false after the host has stopped. */

@@ -38,10 +38,7 @@ final class StatusLog {
     this.self = first.self();
     this.leaderSeenNanos = nowNanos;
     if (isJoining(first)) {
-      log.info(
-          "{}: waiting until a member adds this node to the group. If this node was a member"
-              + " before, and has lost its data, first remove it on another member",
-          name);
+      log.info("{}: waiting until a member adds this node to the group", name);
     }
     logMissingVoters(first);
   }
@@ -49,9 +46,7 @@ final class StatusLog {
   /** Whether this node has no data, and isn't one of its own initial voters, so that a member must add it. */
   private static boolean isJoining(CoreStatus status) {
     boolean isMember = status.membership().membership().contains(status.self());
-    return !isMember
-        && (status.participation() == Participation.BLANK
-            || status.participation() == Participation.REFUSED);
+    return !isMember && status.participation() == Participation.BLANK;
   }
 
   void expectRemoval() {
@@ -106,6 +101,11 @@ final class StatusLog {
         log.info("{}: {} was added to the group", name, member);
       } else if (now.isVoter(member) && !before.isVoter(member)) {
         log.info("{}: {} is now a voter", name, member);
+      } else if (now.promotable().contains(member) && before.voters().contains(member)) {
+        log.warn(
+            "{}: the voter {} runs without its data, and counts as failed until it has received it again",
+            name,
+            member);
       }
     }
     for (NodeId member : before.members()) {
@@ -127,25 +127,8 @@ final class StatusLog {
 
   private void logParticipation(CoreStatus next) {
     switch (next.participation()) {
-      case MEMBER -> {
-        if (next.missingVoters().isEmpty()) {
-          log.info("{}: this node now participates in the group", name);
-        } else {
-          log.info(
-              "{}: starting the new group without the unreachable voters {}; they can join later",
-              name,
-              next.missingVoters());
-        }
-      }
-      case BLANK ->
-          log.info("{}: the disk is blank; waiting for the other initial voters or a leader", name);
-      case REFUSED ->
-          log.warn(
-              "{}: the disk is blank, but the group already exists, so this node can't participate"
-                  + " yet. If the node is new, add it on a running member, for example with"
-                  + " RaftNode.addMember. If it was a member before, the records of its votes may"
-                  + " be lost: restore its old disk, or remove it from the group and add it again",
-              name);
+      case MEMBER -> log.info("{}: this node now participates in the group", name);
+      case BLANK -> log.info("{}: this node has no data; waiting for a leader", name);
       case REMOVED -> {
         if (expectsRemoval) {
           log.info("{}: this node is no longer a member of the group", name);
@@ -160,11 +143,8 @@ final class StatusLog {
   }
 
   private void logMissingVoters(CoreStatus next) {
-    if (next.participation() == Participation.BLANK && !next.missingVoters().isEmpty()) {
-      log.info(
-          "{}: waiting for the initial voters {} before the first election",
-          name,
-          next.missingVoters());
+    if (!next.missingVoters().isEmpty()) {
+      log.info("{}: waiting for the hosts {} to bootstrap the cluster", name, next.missingVoters());
     }
   }
 }

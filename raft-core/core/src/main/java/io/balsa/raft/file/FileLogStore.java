@@ -2,16 +2,17 @@ package io.balsa.raft.file;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.log.SegmentedLog;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.spi.LogStore;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /**
@@ -50,8 +51,13 @@ public final class FileLogStore implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
-    log.claim(node);
+  public Optional<Bytes> readIdentity() {
+    return log.readIdentity();
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    log.writeIdentity(identity);
   }
 
   @Override

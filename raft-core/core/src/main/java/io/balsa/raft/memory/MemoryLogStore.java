@@ -2,14 +2,13 @@ package io.balsa.raft.memory;
 
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -18,9 +17,9 @@ import io.balsa.raft.spi.LogStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory log store with a simulated disk. The disk outlives the store, but not the process.
@@ -37,7 +36,7 @@ public final class MemoryLogStore implements LogStore {
     private final Map<GroupId, Log> logs = new TreeMap<>();
 
     /** The node that has claimed the log. */
-    private @Nullable NodeId node;
+    private Optional<Bytes> identity = Optional.empty();
 
     /** The only store that may use this disk. */
     private MemoryLogStore owner;
@@ -71,14 +70,18 @@ public final class MemoryLogStore implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
+  public Optional<Bytes> readIdentity() {
     synchronized (disk) {
       checkUsable();
-      if (disk.node != null && !disk.node.equals(node)) {
-        throw new InvalidConfigException(
-            "the log belongs to node " + disk.node + ", so " + node + " can't use it");
-      }
-      disk.node = node;
+      return disk.identity;
+    }
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    synchronized (disk) {
+      checkUsable();
+      disk.identity = Optional.of(identity);
     }
   }
 

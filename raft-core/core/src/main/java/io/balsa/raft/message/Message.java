@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A message between two members of a group or, in the case of {@link HostHeartbeat}, between two hosts. The protocol
+ * A message between two members of a group or, in the case of {@link HostHeartbeat} and {@link Introduction}, between two hosts. The protocol
  * tolerates lost, delayed, duplicated and reordered messages.
  */
 public sealed interface Message {
@@ -26,8 +26,7 @@ public sealed interface Message {
   /**
    * Asks whether the sender could win an election in {@code term}, without changing any term or vote (thesis §9.6).
    *
-   * @param term the sender's term plus one. A sender with a blank disk uses a random number instead, so that it can
-   *     recognize responses to requests that it sent before a restart
+   * @param term the sender's term plus one
    */
   record PreVoteRequest(long term, EntryId last) implements Message {
     @Override
@@ -300,6 +299,25 @@ public sealed interface Message {
     }
   }
 
+  /**
+   * The identity of a host, and its part in the bootstrap of the cluster. A host that belongs to no cluster sends only this
+   * message.
+   *
+   * @param state the same bytes that the sender has stored with {@code LogStore.writeIdentity}
+   */
+  record Introduction(Bytes state) implements Message {
+    /** Returns 0, because this message belongs to no group. */
+    @Override
+    public long term() {
+      return 0;
+    }
+
+    @Override
+    public <T> T accept(Visitor<T> visitor) {
+      return visitor.onIntroduction(this);
+    }
+  }
+
   /** Declares one method per message type, so that the compiler finds visitors that don't handle a new type. */
   interface Visitor<T> {
     T onPreVoteRequest(PreVoteRequest request);
@@ -337,5 +355,7 @@ public sealed interface Message {
     T onInstallSnapshotResponse(InstallSnapshotResponse response);
 
     T onHostHeartbeat(HostHeartbeat heartbeat);
+
+    T onIntroduction(Introduction introduction);
   }
 }

@@ -27,6 +27,9 @@ final class MessageSize {
     if (message instanceof Message.InstallSnapshotResponse response) {
       return (long) OVERHEAD_BYTES + response.fingerprints().size();
     }
+    if (message instanceof Message.Introduction introduction) {
+      return (long) OVERHEAD_BYTES + introduction.state().size();
+    }
     return OVERHEAD_BYTES; // no other message has a payload
   }
 
@@ -55,7 +58,8 @@ final class MessageSize {
             + membership.promotable().size()
             + membership.endpoints().size()
             + membership.priorities().size()
-            + membership.witnesses().size();
+            + membership.witnesses().size()
+            + membership.directories().size();
     int endpointBytes = membership.endpoints().values().stream().mapToInt(String::length).sum();
     return (long) OVERHEAD_BYTES
         + request.chunk().size()

@@ -28,6 +28,8 @@ import java.util.TreeSet;
  *     and acknowledges entries, but never becomes the leader. A member remains a witness until it is removed
  * @param data the application's data. Data of nodes that aren't members is ignored
  * @param versions the versions of the members' state machines, as the leader has recorded them; see {@link #version()}
+ * @param directories the {@linkplain HostIdentity#directory directory} of each voter. Votes and acknowledgements from another
+ *     directory don't count. Empty for a group whose voters are still the {@linkplain Cluster#founders founders} of the cluster
  */
 public record Membership(
     SortedSet<NodeId> voters,
@@ -38,7 +40,8 @@ public record Membership(
     SortedMap<NodeId, Integer> priorities,
     SortedSet<NodeId> witnesses,
     Data data,
-    SortedMap<NodeId, Integer> versions) {
+    SortedMap<NodeId, Integer> versions,
+    SortedMap<NodeId, Long> directories) {
   public static final int PRIORITY_MAX = 1_000;
 
   /**
@@ -95,6 +98,7 @@ public record Membership(
     priorities = immutable(retain(priorities, members));
     data = new Data(retain(data.members(), members), data.group());
     versions = immutable(retain(versions, members));
+    directories = immutable(retain(directories, union(voters, outgoingVoters, emptySet())));
     members.retainAll(witnesses);
     witnesses = immutable(members);
   }
@@ -113,6 +117,7 @@ public record Membership(
         Collections.emptySortedMap(),
         emptySet(),
         Data.NONE,
+        Collections.emptySortedMap(),
         Collections.emptySortedMap());
   }
 
@@ -136,7 +141,8 @@ public record Membership(
         new TreeMap<>(newPriorities),
         witnesses,
         data,
-        versions);
+        versions,
+        directories);
   }
 
   /** Returns a copy with these witnesses. Use it for the initial membership of a group. */
@@ -150,7 +156,8 @@ public record Membership(
         priorities,
         new TreeSet<>(newWitnesses),
         data,
-        versions);
+        versions,
+        directories);
   }
 
   /** Returns a copy with these endpoints. Use it for the initial membership of a group. */
@@ -164,7 +171,8 @@ public record Membership(
         priorities,
         witnesses,
         data,
-        versions);
+        versions,
+        directories);
   }
 
   /** Returns a copy with this data. Use it for the initial membership of a group. */
@@ -178,7 +186,8 @@ public record Membership(
         priorities,
         witnesses,
         newData,
-        versions);
+        versions,
+        directories);
   }
 
   /** Returns a copy with these versions. */
@@ -192,7 +201,23 @@ public record Membership(
         priorities,
         witnesses,
         data,
-        new TreeMap<>(newVersions));
+        new TreeMap<>(newVersions),
+        directories);
+  }
+
+  /** Returns a copy with these directories. Use it for the initial membership of a group on hosts that aren't all founders. */
+  public Membership withDirectories(Map<NodeId, Long> newDirectories) {
+    return new Membership(
+        voters,
+        outgoingVoters,
+        learners,
+        promotable,
+        endpoints,
+        priorities,
+        witnesses,
+        data,
+        versions,
+        new TreeMap<>(newDirectories));
   }
 
   /**
@@ -222,7 +247,8 @@ public record Membership(
         priorities,
         witnesses,
         data,
-        versions);
+        versions,
+        directories);
   }
 
   public boolean isJoint() {

@@ -186,6 +186,7 @@ public record MembershipChange(
                 priorities,
                 witnesses,
                 data,
+                Collections.emptySortedMap(),
                 Collections.emptySortedMap())
             .encode();
     EntryId base = expected.orElse(EntryId.ZERO);

@@ -44,8 +44,15 @@ final class MembershipCodec {
         writeBytes(out, data.getValue());
       }
       writeBytes(out, membership.data().group());
-      if (!membership.versions().isEmpty()) {
+      if (!membership.versions().isEmpty() || !membership.directories().isEmpty()) {
         writeNumbers(out, membership.versions());
+      }
+      if (!membership.directories().isEmpty()) {
+        out.writeInt(membership.directories().size());
+        for (Map.Entry<NodeId, Long> directory : membership.directories().entrySet()) {
+          out.writeUTF(directory.getKey().value());
+          out.writeLong(directory.getValue());
+        }
       }
       return Bytes.wrap(bytes.toByteArray());
     } catch (IOException e) {
@@ -70,7 +77,8 @@ final class MembershipCodec {
               readMap(in, DataInput::readInt),
               readNodes(in),
               new Membership.Data(readMap(in, MembershipCodec::readBytes), readBytes(in)),
-              in.available() > Integer.BYTES ? readMap(in, DataInput::readInt) : new TreeMap<>());
+              in.available() > Integer.BYTES ? readMap(in, DataInput::readInt) : new TreeMap<>(),
+              in.available() > Integer.BYTES ? readMap(in, DataInput::readLong) : new TreeMap<>());
       if (in.available() > 0) {
         throw new IllegalArgumentException(
             in.available() + " unexpected bytes follow the membership");

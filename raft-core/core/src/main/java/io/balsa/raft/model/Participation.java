@@ -8,17 +8,10 @@ public enum Participation {
   MEMBER,
 
   /**
-   * The disk is blank. The node participates once enough initial voters have confirmed that the group is new (see
-   * {@link RaftConfig.BootstrapQuorum}), or once a leader has admitted the node as a learner.
+   * The replica has no data. An initial voter participates once the cluster is bootstrapped with its directory. Any other
+   * replica waits until a leader has admitted it as a learner. A leader makes a voter that has lost its disk a learner by itself.
    */
   BLANK,
-
-  /**
-   * The disk is blank, but the node has been a member before. Restore the node's old disk, or remove the node and add
-   * it again as a learner. With {@link RaftConfig.BootstrapQuorum#MAJORITY}, the leader readmits the node
-   * automatically, and this state doesn't occur.
-   */
-  REFUSED,
 
   /**
    * The node was removed from the group. It starts no elections, and rejects proposals and linearizable reads with

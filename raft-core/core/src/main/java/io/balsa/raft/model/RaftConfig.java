@@ -13,23 +13,17 @@ public final class RaftConfig {
 
   public static final RaftConfig DEFAULT = builder().build();
 
-  /**
-   * The initial voters that a new group needs for its first election. A blank disk doesn't show whether a voter is new
-   * or has lost its data. If enough voters lose their disks, they can therefore start a second group in place of the
-   * existing one. The more voters the first election needs, the less likely this is.
-   */
+  /** The first hosts that must take part in the bootstrap of a cluster. */
   public enum BootstrapQuorum {
-    /** All initial voters must be running. Only the loss of all their disks can lead to a second group. */
+    /** All first hosts must be running. While one of them has its disk, a repeated bootstrap has no effect. */
     ALL,
 
     /**
-     * A majority starts the group if the other initial voters can't be reached within three election timeouts. Initial
-     * voters that start later, and voters that have lost their disks, join as learners and become voters again once
-     * they have caught up.
+     * A majority bootstraps the cluster if no further host appears for three election timeouts. The others join later, as
+     * learners at first.
      *
-     * <p>If a majority of the initial voters has blank disks, and these voters reach each other but no other member,
-     * they start a second group. While some initial voters haven't joined the group yet, losing a minority of the
-     * disks can be enough to cause a second group: one disk in a group of three.
+     * <p>If a majority of the first hosts has blank disks and reaches no member, a repeated bootstrap creates a second cluster. The
+     * two clusters refuse each other.
      */
     MAJORITY
   }
@@ -459,7 +453,7 @@ public final class RaftConfig {
       return this;
     }
 
-    /** The initial voters that the first election needs; by default, all. Use the same value on all members. */
+    /** The hosts that the bootstrap needs; by default, all. Use the same value on all members. */
     public Builder bootstrapQuorum(BootstrapQuorum value) {
       bootstrapQuorum = value;
       return this;

@@ -14,7 +14,6 @@ import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.Role.Stall;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.election.ElectionTimer;
-import io.balsa.raft.protocol.election.InitialContacts;
 import io.balsa.raft.protocol.election.LeaderStickiness;
 import io.balsa.raft.protocol.log.ApplyLag;
 import io.balsa.raft.protocol.log.LogPositions;
@@ -27,8 +26,11 @@ import io.balsa.raft.protocol.proposal.ForwardedProposals;
 import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.quorum.JointQuorum;
 import io.balsa.raft.protocol.replication.InflightWindow;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The part of a node's state that is independent of its role. Persistent changes are also added to the outbox, so that
@@ -56,8 +58,8 @@ final class CoreState {
   final ElectionTimer electionTimer;
   final LeaderStickiness stickiness;
 
-  /** The initial voters that this node has reached. Meaningful only in term 0. */
-  final InitialContacts initialContacts;
+  /** The latest report about this host's directory and cluster. */
+  Input.Identified host = new Input.Identified(0, new TreeMap<>(), new TreeSet<>());
 
   final ReadyBuilder outbox = new ReadyBuilder();
 
@@ -134,8 +136,7 @@ final class CoreState {
             config.electionTimeoutNanos(),
             restored.hardState().term() > 0,
             nowNanos);
-    this.initialContacts =
-        new InitialContacts(config.bootstrapQuorum(), config.electionTimeoutNanos(), nowNanos);
+
     this.forwardedProposals = new ForwardedProposals(5 * config.electionTimeoutNanos());
     this.term = restored.hardState().term();
     this.votedFor = restored.hardState().votedFor();
@@ -182,13 +183,26 @@ final class CoreState {
     return quorum;
   }
 
-  /** Returns whether the disk is blank and this node must ask other voters whether it has lost its data. */
+  /** Returns whether the replica has no record of votes and entries, and so may have lost it. */
   boolean isBlank() {
     // A replica that returns after its deletion has a term, but no leader has admitted it.
     boolean awaitsAdmission = membership().voters().isEmpty() && lostThrough.equals(EntryId.ZERO);
-    return (awaitsAdmission || (term == 0 && votedFor.isEmpty()))
-        && log.last().equals(EntryId.ZERO)
-        && !quorum.isMetBy(self()::equals);
+    return (awaitsAdmission || term == 0) && log.last().equals(EntryId.ZERO);
+  }
+
+  /** Returns the directory with which a voter votes; 0 if none is recorded yet, or if the node isn't a voter. */
+  long directoryOf(NodeId node) {
+    return membership().isVoter(node) ? directories().getOrDefault(node, 0L) : 0;
+  }
+
+  /** Returns false if a voter runs with another directory than its recorded one, which may lack its votes and entries. */
+  boolean isVotersDirectory(NodeId node, long directory) {
+    long recorded = directoryOf(node);
+    return recorded == 0 || recorded == directory;
+  }
+
+  Map<NodeId, Long> directories() {
+    return membership().directories().isEmpty() ? host.founders() : membership().directories();
   }
 
   boolean isVoter() {
@@ -226,8 +240,8 @@ final class CoreState {
   }
 
   /**
-   * Returns whether this node may start an election. A voter may do so unless it is still recovering a lost log. A
-   * removed voter may start elections until it knows that its removal is committed. Its log may be more up to date than
+   * Returns whether this node may start an election. A voter may do so unless it is still recovering a lost log, or runs with
+   * another directory than the recorded one. A removed voter may start elections until it knows that its removal is committed. Its log may be more up to date than
    * the logs of all remaining voters, and then none of them could win an election. "A server that is not in its own
    * latest configuration should still start new elections" (thesis §4.2.2). The removed voter doesn't count its own
    * vote.
@@ -235,6 +249,7 @@ final class CoreState {
   boolean mayCampaign() {
     MembershipEntry current = memberships.current();
     return hasRecoveredLog()
+        && (isVotersDirectory(self(), host.directory()) || quorum.isMetBy(self()::equals))
         && !isWitness()
         && !isRemoved()
         && (isVoter()

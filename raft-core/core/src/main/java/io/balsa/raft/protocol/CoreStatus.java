@@ -18,7 +18,7 @@ import java.util.SortedSet;
  * @param membership the newest membership in the log
  * @param committedMembership the newest membership at or before {@code commitIndex}
  * @param matchIndex the match index of each peer; empty unless this node is the leader
- * @param missingVoters before the first election, the initial voters that this node hasn't reached since its start
+ * @param missingVoters the hosts for which the bootstrap of the cluster waits
  * @param quiescent whether the group is idle and this node neither sends nor expects heartbeats
  */
 public record CoreStatus(

@@ -37,11 +37,7 @@ final class ElectionRules {
       state.electionTimer.postponeUntil(state.stickiness.expiresAt());
       return;
     }
-    if (state.term() == 0 && !state.writes.isEmpty()) {
-      // Others must not learn of term 1 from this node before its vote in term 0 is durable.
-      state.electionTimer.restartSoon(state.now);
-      return;
-    }
+
     if (state.mayCampaign() && !yieldsElection()) {
       roles.becomePreCandidate();
       return;
@@ -70,12 +66,7 @@ final class ElectionRules {
     roles.clearLeader(roles.becomeFollower(state.term(), Optional.empty()));
   }
 
-  /**
-   * Responds to a pre-vote request without changing this node's term, vote or election timer (trap V9). Before the
-   * first election, this node responds only once its vote in term 0 is durable. If it responded earlier and then
-   * crashed, it could restart with a blank disk in a group that has already left term 0. Only a leader could then admit
-   * this node, but the group may need this node's vote to elect a leader.
-   */
+  /** Responds to a pre-vote request without changing this node's term, vote or election timer (trap V9). */
   void onPreVoteRequest(NodeId from, PreVoteRequest request) {
     boolean granted =
         request.term() > state.term()
@@ -84,13 +75,7 @@ final class ElectionRules {
             && !state.stickiness.blocksVoteFor(from, state.now)
             && !takesPrecedenceOver(from, request);
     Optional<EntryId> exclusion = state.removal.exclusionOf(from, state.positions.commitIndex());
-    PreVoteResponse response =
-        new PreVoteResponse(state.term(), request.term(), granted, exclusion);
-    if (state.term() == 0) {
-      state.outbox.sendAfterPersist(from, response);
-    } else {
-      state.outbox.send(from, response);
-    }
+    state.outbox.send(from, new PreVoteResponse(state.term(), request.term(), granted, exclusion));
   }
 
   /**

@@ -6,6 +6,8 @@ import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.SortedSet;
 
 /** An event that the driver passes to the core, together with the current time. The core has no other inputs. */
 public sealed interface Input {
@@ -20,7 +22,8 @@ public sealed interface Input {
     }
   }
 
-  record Received(NodeId from, Message message) implements Input {
+  /** @param directory the id of the sender's data directory */
+  record Received(NodeId from, long directory, Message message) implements Input {
     @Override
     public <T> T accept(Visitor<T> visitor) {
       return visitor.onReceived(this);
@@ -165,6 +168,21 @@ public sealed interface Input {
     }
   }
 
+  /**
+   * Reports the progress of the cluster's bootstrap. The driver passes it before any other input, and after each change.
+   *
+   * @param directory the id of this node's data directory
+   * @param founders the directories of the cluster's founders; empty until this host belongs to a cluster
+   * @param missing the hosts for which the bootstrap waits
+   */
+  record Identified(long directory, SortedMap<NodeId, Long> founders, SortedSet<NodeId> missing)
+      implements Input {
+    @Override
+    public <T> T accept(Visitor<T> visitor) {
+      return visitor.onIdentified(this);
+    }
+  }
+
   /** Declares one method per input type, so that the compiler finds visitors that don't handle a new type. */
   interface Visitor<T> {
     T onTimePassed(TimePassed input);
@@ -196,5 +214,7 @@ public sealed interface Input {
     T onPeerUnreachable(PeerUnreachable input);
 
     T onPeerSilent(PeerSilent input);
+
+    T onIdentified(Identified input);
   }
 }

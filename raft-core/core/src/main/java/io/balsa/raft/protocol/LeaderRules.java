@@ -142,7 +142,7 @@ final class LeaderRules {
 
   // ---- Replication
 
-  void onAppendAccepted(LeaderState leader, NodeId from, AppendAccepted response) {
+  void onAppendAccepted(LeaderState leader, NodeId from, long directory, AppendAccepted response) {
     Progress progress = leader.progress.get(from);
     if (progress == null) {
       return;
@@ -155,6 +155,7 @@ final class LeaderRules {
         state.log.last());
     progress.onContact(state.now);
     progress.onAccepted(response.matchIndex());
+    progress.onDirectory(directory, response.matchIndex());
     if (progress.mode() == Progress.Mode.SNAPSHOT
         && mayAppendAfter(from, progress.acknowledged())) {
       progress.onSnapshotSent(progress.acknowledged()); // the follower no longer needs a snapshot

@@ -8,7 +8,6 @@ import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.RoleState.Removal;
@@ -20,6 +19,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -91,18 +91,17 @@ final class MembershipChanger {
   }
 
   /**
-   * Returns whether the new majority may depend on an initial voter that hasn't joined yet. Such a voter joins by another
+   * Returns whether the new majority may depend on a voter with a blank disk. Such a voter joins by another
    * change, which would wait for this one forever.
    */
   private boolean mayNeedBlankVoter(LeaderState leader, MembershipChange change) {
-    return state.config.bootstrapQuorum() == BootstrapQuorum.MAJORITY
-        && !new JointQuorum(Membership.ofVoters(change.voters()))
-            .isMetBy(
-                voter -> {
-                  Progress progress = leader.progress.get(voter);
-                  return voter.equals(state.self())
-                      || (progress != null && hasAcknowledgedAnything(progress));
-                });
+    return !new JointQuorum(Membership.ofVoters(change.voters()))
+        .isMetBy(
+            voter -> {
+              Progress progress = leader.progress.get(voter);
+              return voter.equals(state.self())
+                  || (progress != null && hasAcknowledgedAnything(progress));
+            });
   }
 
   private boolean addsLaggingVoter(LeaderState leader, MembershipChange change) {
@@ -146,27 +145,28 @@ final class MembershipChanger {
   }
 
   /**
-   * Makes a voter with a blank disk a promotable learner, so that the node can be admitted. Otherwise, an initial voter
-   * could never join a group that the other voters have started without it.
-   *
-   * <p>The node's request may arrive late, after the node has been admitted. The leader therefore demotes only a voter
-   * that doesn't respond to heartbeats, and has acknowledged no entry that is newer than its first request. The remaining
-   * voters in contact must form a quorum, so that the demotion can't block the group.
+   * Handles a blank node's request for admission. The request may arrive late, after the node has been admitted, so it counts only
+   * while the node has acknowledged no entry that is newer than its first request.
    */
-  void demoteBlankVoter(LeaderState leader, NodeId node, long requestId) {
+  void onBlankNode(LeaderState leader, NodeId node, long requestId) {
     long since = leader.blankSince.computeIfAbsent(requestId, id -> state.log.last().index());
     Progress progress = leader.progress.get(node);
-    if (progress != null && progress.matchIndex() > since) {
-      return;
+    if (progress == null || progress.matchIndex() <= since) {
+      demoteLostVoter(leader, node);
     }
+  }
+
+  /**
+   * Makes a voter that runs without its data a promotable learner, so that it can be admitted and refilled. The voter's own
+   * directory must be silent. The remaining voters in contact must form a quorum, so that the demotion can't block the group.
+   */
+  void demoteLostVoter(LeaderState leader, NodeId node) {
     Membership current = state.membership();
     SortedSet<NodeId> voters = new TreeSet<>(current.voters());
     boolean isSilentVoter = voters.remove(node) && !isInContact(leader, node);
     boolean staysAvailable =
         new JointQuorum(Membership.ofVoters(voters)).isMetBy(voter -> isInContact(leader, voter));
-    if (state.config.bootstrapQuorum() != BootstrapQuorum.MAJORITY
-        || !isSilentVoter
-        || !staysAvailable) {
+    if (!isSilentVoter || !staysAvailable) {
       return;
     }
     SortedSet<NodeId> learners = new TreeSet<>(current.learners());
@@ -217,7 +217,7 @@ final class MembershipChanger {
   private EntryId append(LeaderState leader, Membership membership) {
     EntryId id = new EntryId(state.term(), state.log.lastIndex() + 1);
     Membership before = state.membership();
-    state.appendNew(Entry.membership(id, membership));
+    state.appendNew(Entry.membership(id, membership.withDirectories(directories(leader))));
     leader.lease.reset();
     SortedSet<NodeId> peers = state.peers();
     for (NodeId peer : peers) {
@@ -244,6 +244,34 @@ final class MembershipChanger {
     return id;
   }
 
+  /**
+   * Returns the directories of the current voters. That of a new voter is known once it has stored its promotion: earlier
+   * acknowledgements may be those of a disk that it has lost as a learner.
+   */
+  private Map<NodeId, Long> directories(LeaderState leader) {
+    Map<NodeId, Long> directories = new TreeMap<>(Map.of(state.self(), state.host.directory()));
+    leader.progress.forEach(
+        (node, progress) -> {
+          long recorded = state.directoryOf(node);
+          long directory = recorded == 0 ? progress.directory() : recorded;
+          if (state.membership().isVoter(node)) {
+            directories.put(node, directory);
+          }
+        });
+    directories.values().removeIf(unknown -> unknown == 0);
+    return directories;
+  }
+
+  private boolean knowsNewDirectory(LeaderState leader) {
+    for (NodeId voter : state.membership().voters()) {
+      Progress progress = leader.progress.get(voter);
+      if (progress != null && progress.directory() != 0 && state.directoryOf(voter) == 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Takes the next step of a membership change, if a step is due. Called after each input. */
   void advance(LeaderState leader) {
     completeRemovals(leader);
@@ -258,8 +286,8 @@ final class MembershipChanger {
     } else if (isSettled && leader.transfer.isEmpty()) {
       Optional<Membership> upgraded =
           MemberVersions.updated(state.membership(), state.self(), state.version, leader.progress);
-      if (upgraded.isPresent()) {
-        append(leader, upgraded.get());
+      if (upgraded.isPresent() || knowsNewDirectory(leader)) {
+        append(leader, upgraded.orElse(state.membership()));
       } else {
         promoteReadyLearners(leader);
       }

@@ -327,6 +327,11 @@ public final class ProtocolPrinter {
     public String onPeerSilent(Input.PeerSilent input) {
       return "silent " + input.peer();
     }
+
+    @Override
+    public String onIdentified(Input.Identified input) {
+      return "identified founders=" + input.founders().keySet() + " missing=" + input.missing();
+    }
   }
 
   private static final class MessageText implements Message.Visitor<String> {
@@ -500,6 +505,11 @@ public final class ProtocolPrinter {
       return "HostHeartbeat start="
           + heartbeat.startId()
           + (heartbeat.expectsHeartbeats() ? " expects-heartbeats" : "");
+    }
+
+    @Override
+    public String onIntroduction(Message.Introduction introduction) {
+      return "Introduction";
     }
 
     private static String verdict(boolean granted) {

@@ -62,7 +62,7 @@ public final class RaftCore {
   private RaftCore(CoreState state, long seed) {
     this.state = state;
     this.roles = new RoleTransitions(state);
-    this.blankDiskGuard = new BlankDiskGuard(state, state.isBlank(), seed);
+    this.blankDiskGuard = new BlankDiskGuard(state, seed);
     this.electionRules = new ElectionRules(state, roles);
     this.quiescence = new Quiescence(state);
     this.followerRules = new FollowerRules(state, roles, quiescence);
@@ -256,7 +256,7 @@ public final class RaftCore {
     return new CoreStatus(
         state.self(),
         role(),
-        state.isRemoved() ? Participation.REMOVED : blankDiskGuard.participation(),
+        participation(),
         state.term(),
         state.votedFor(),
         leader(),
@@ -268,14 +268,18 @@ public final class RaftCore {
         state.memberships.current(),
         state.memberships.at(state.positions.commitIndex()),
         matchIndex,
-        blankDiskGuard.missingVoters(),
+        state.host.missing(),
         quiescence.isQuiescent());
   }
 
-  private void receive(NodeId from, Message message) {
-    if (state.term() == 0 && state.membership().isVoter(from)) {
-      state.initialContacts.onContact(from, state.now);
+  private Participation participation() {
+    if (state.isRemoved()) {
+      return Participation.REMOVED;
     }
+    return blankDiskGuard.isPending() ? Participation.BLANK : Participation.MEMBER;
+  }
+
+  private void receive(NodeId from, long directory, Message message) {
     boolean isTermBinding = !(message instanceof PreVoteRequest);
     if (isTermBinding
         && !blankDiskGuard.isPending()
@@ -295,7 +299,21 @@ public final class RaftCore {
     if (adoptsTerm(message) && message.term() > state.term()) {
       roles.becomeFollower(message.term(), Optional.empty());
     }
-    message.accept(new MessageVisitor(from));
+    if (countsForQuorum(message) && !state.isVotersDirectory(from, directory)) {
+      if (message.term() == state.term() && state.role instanceof LeaderState leader) {
+        membershipChanger.demoteLostVoter(leader, from);
+      }
+      return;
+    }
+    message.accept(new MessageVisitor(from, directory));
+  }
+
+  private static boolean countsForQuorum(Message message) {
+    return message instanceof AppendAccepted
+        || message instanceof AppendRejected
+        || message instanceof HeartbeatResponse
+        || message instanceof VoteResponse
+        || (message instanceof PreVoteResponse response && response.granted());
   }
 
   /** Handles what the message says about this node's membership. A node with a blank disk may be new, not removed. */
@@ -345,7 +363,7 @@ public final class RaftCore {
 
     private void onElectionTimeout() {
       if (blankDiskGuard.isPending()) {
-        blankDiskGuard.onTimeout();
+        state.electionTimer.restart(state.now); // only a leader can admit this node
       } else {
         electionRules.onTimeout();
       }
@@ -353,7 +371,7 @@ public final class RaftCore {
 
     @Override
     public Void onReceived(Input.Received input) {
-      receive(input.from(), input.message());
+      receive(input.from(), input.directory(), input.message());
       return null;
     }
 
@@ -470,14 +488,24 @@ public final class RaftCore {
     public Void onPeerSilent(Input.PeerSilent input) {
       return null; // Quiescence.beforeInput has already handled this input
     }
+
+    @Override
+    public Void onIdentified(Input.Identified input) {
+      state.host = input;
+      blankDiskGuard.onIdentified();
+      return null;
+    }
   }
 
   /** Handles messages. This node has already adopted any higher term. Most messages with a lower term are ignored. */
   private final class MessageVisitor implements Message.Visitor<Void> {
     private final NodeId from;
 
-    MessageVisitor(NodeId from) {
+    private final long directory;
+
+    MessageVisitor(NodeId from, long directory) {
       this.from = from;
+      this.directory = directory;
     }
 
     private boolean isCurrent(Message message) {
@@ -529,7 +557,8 @@ public final class RaftCore {
 
     @Override
     public Void onAppendAccepted(AppendAccepted response) {
-      leaderOf(response).ifPresent(leader -> leaderRules.onAppendAccepted(leader, from, response));
+      leaderOf(response)
+          .ifPresent(leader -> leaderRules.onAppendAccepted(leader, from, directory, response));
       return null;
     }
 
@@ -593,7 +622,7 @@ public final class RaftCore {
           .ifPresent(
               leader -> {
                 if (request.isFromBlankNode()) {
-                  membershipChanger.demoteBlankVoter(leader, from, request.readId());
+                  membershipChanger.onBlankNode(leader, from, request.readId());
                 }
                 leaderRules.onReadIndexRequest(leader, from, request);
               });
@@ -621,6 +650,11 @@ public final class RaftCore {
     @Override
     public Void onHostHeartbeat(HostHeartbeat heartbeat) {
       throw new AssertionError("the driver handles host heartbeats");
+    }
+
+    @Override
+    public Void onIntroduction(Message.Introduction introduction) {
+      throw new AssertionError("the driver handles introductions");
     }
   }
 }

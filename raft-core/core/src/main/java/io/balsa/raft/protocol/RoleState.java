@@ -13,7 +13,6 @@ import io.balsa.raft.protocol.replication.Progress;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -81,10 +80,8 @@ sealed interface RoleState {
       this.ownVotePersistId = ownVotePersistId;
     }
 
-    /** @param requiredVoters voters whose pre-votes are required in addition to a quorum */
-    static CandidateState forPreVote(
-        JointQuorum quorum, SortedSet<NodeId> requiredVoters, long now) {
-      return new CandidateState(true, new VoteTally(quorum, requiredVoters), now, 0);
+    static CandidateState forPreVote(JointQuorum quorum, long now) {
+      return new CandidateState(true, new VoteTally(quorum), now, 0);
     }
 
     static CandidateState forVote(JointQuorum quorum, long now, long ownVotePersistId) {

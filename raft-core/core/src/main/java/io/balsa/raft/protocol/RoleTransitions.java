@@ -13,9 +13,7 @@ import io.balsa.raft.protocol.RoleState.LeaderState;
 import io.balsa.raft.protocol.proposal.ProposalDeduplicator;
 import io.balsa.raft.protocol.read.ReadIndexRounds;
 import io.balsa.raft.protocol.replication.Progress;
-import java.util.Collections;
 import java.util.Optional;
-import java.util.SortedSet;
 
 /**
  * Changes the role and the term (Figure 4).
@@ -84,8 +82,7 @@ final class RoleTransitions {
   /** Starts a pre-vote, so that a node that can't win doesn't disrupt the group with a higher term (thesis §9.6). */
   void becomePreCandidate() {
     leaveRole();
-    CandidateState candidate =
-        CandidateState.forPreVote(state.quorum(), requiredPreVotes(), state.now);
+    CandidateState candidate = CandidateState.forPreVote(state.quorum(), state.now);
     discountFailedLeader(candidate);
     state.role = candidate;
     if (state.term() == 0) {
@@ -131,12 +128,6 @@ final class RoleTransitions {
         state.outbox.sendAfterPersist(peer, request);
       }
     }
-  }
-
-  /** The first election needs all initial voters, unless a majority may start the group; see {@link BlankDiskGuard}. */
-  private SortedSet<NodeId> requiredPreVotes() {
-    boolean needsAll = state.term() == 0 && !state.initialContacts.mayStartWithoutOthers(state.now);
-    return needsAll ? state.membership().voters() : Collections.emptySortedSet();
   }
 
   /** Counts the vote of a failed leader as refused, so that the candidate doesn't wait for this vote. */

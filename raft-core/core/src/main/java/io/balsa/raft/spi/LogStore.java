@@ -1,15 +1,15 @@
 package io.balsa.raft.spi;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /**
@@ -22,16 +22,22 @@ import java.util.SortedMap;
 public interface LogStore extends AutoCloseable {
 
   /**
-   * Ties the store to a node, or checks that it belongs to this node. A node with the log of another one could vote
-   * twice in a term, and would lack entries that it has acknowledged.
+   * Returns the bytes of the last {@link #writeIdentity}; empty if there was none. Called once at each start of the host, before
+   * any other method.
    *
-   * <p>Called once at each start of the host, before any other method. The first call in the life of the store must
-   * record the id, which must be durable on return.
-   *
-   * @throws InvalidConfigException if the store belongs to another node; the store then keeps its owner
-   * @throws StorageException if the id can't be read or written
+   * @throws StorageException if the bytes are corrupt or can't be read
    */
-  void claim(NodeId node);
+  Optional<Bytes> readIdentity();
+
+  /**
+   * Replaces the bytes that name the node, the directory and the cluster to which this log belongs. The change must be atomic,
+   * and durable on return. The bytes must be lost if the log is, and only then.
+   *
+   * <p>Called a few times in the life of the store, on one thread at a time, and concurrently with all other methods.
+   *
+   * @throws StorageException if the bytes may not be durable. The host repeats the call if the disk is full, and otherwise stops
+   */
+  void writeIdentity(Bytes identity);
 
   /**
    * Returns the hard state of every group that was ever opened, including the {@linkplain HardState#isTombstone

@@ -2,6 +2,7 @@ package io.balsa.raft.spi;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import java.security.cert.X509Certificate;
@@ -133,6 +134,14 @@ public interface Transport extends AutoCloseable {
   /** Receives messages and events on the transport's threads. The methods never block. */
   interface Inbound {
     void onMessages(NodeId from, List<GroupMessage> messages);
+
+    /**
+     * Returns the current identity of this host. A transport with a handshake should refuse the hosts of
+     * {@linkplain HostIdentity#areForeign other clusters} there, before it learns anything from them.
+     */
+    default HostIdentity identity() {
+      return HostIdentity.NONE;
+    }
 
     /**
      * Reports that a connection to the peer was closed and that the peer refused a new one. The peer has probably

@@ -53,7 +53,8 @@ final class BlockingCallbackTest {
           .logStore(new MemoryLogStore())
           .snapshotStore(new MemorySnapshotStore())
           .config(TestCluster.config().build())
-          .start();
+          .start()
+          .bootstrap();
 
   @BeforeEach
   void awaitLeader() {

@@ -42,7 +42,8 @@ final class FailingStateMachineTest {
           .logStore(new MemoryLogStore())
           .snapshotStore(new MemorySnapshotStore())
           .config(TestCluster.config().build())
-          .start();
+          .start()
+          .bootstrap(List.of(SELF));
 
   /** Adds numbers up to 100. Fails at negative numbers, like a bug. */
   private static final class Sum implements StateMachine<Long> {

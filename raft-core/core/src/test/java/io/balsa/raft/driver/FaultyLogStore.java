@@ -1,16 +1,17 @@
 package io.balsa.raft.driver;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.spi.LogStore;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /** A log store whose disk can be made to fail, to stall or to be full. */
@@ -69,8 +70,13 @@ final class FaultyLogStore implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
-    store.claim(node);
+  public Optional<Bytes> readIdentity() {
+    return store.readIdentity();
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    store.writeIdentity(identity);
   }
 
   @Override

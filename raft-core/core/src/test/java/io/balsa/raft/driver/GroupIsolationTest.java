@@ -50,7 +50,8 @@ final class GroupIsolationTest {
           .logStore(new MemoryLogStore())
           .snapshotStore(new MemorySnapshotStore())
           .config(TestCluster.config().build())
-          .start();
+          .start()
+          .bootstrap(List.of(SELF));
 
   private final List<RaftNode<Long>> others =
       IntStream.range(1, GROUPS)

@@ -114,7 +114,7 @@ final class HostMemoryTest {
     List<RaftNode<Long>> nodes = new ArrayList<>();
     for (NodeId id : voters) {
       RaftHost host = startHost(id, network, id.equals(SELF) ? log : new MemoryLogStore());
-      nodes.add(host.openGroup(GroupId.of(GROUPS), new Count(), voters));
+      nodes.add(host.bootstrap(voters).openGroup(GroupId.of(GROUPS), new Count(), voters));
     }
     List<RaftNode<Long>> others = openGroups(hosts.get(0));
     await(
@@ -166,7 +166,7 @@ final class HostMemoryTest {
   }
 
   private List<RaftNode<Long>> openGroups(LogStore log) {
-    return openGroups(startHost(SELF, new MemoryNetwork(), log));
+    return openGroups(startHost(SELF, new MemoryNetwork(), log).bootstrap(List.of(SELF)));
   }
 
   private static List<RaftNode<Long>> openGroups(RaftHost host) {

@@ -42,7 +42,8 @@ final class LeadershipHandoverTest {
               .logStore(new MemoryLogStore())
               .snapshotStore(new MemorySnapshotStore())
               .config(CONFIG)
-              .start());
+              .start()
+              .bootstrap(TestCluster.IDS));
     }
   }
 

@@ -40,7 +40,8 @@ final class ManyGroupsTest {
                     .logStore(new MemoryLogStore())
                     .snapshotStore(new MemorySnapshotStore())
                     .config(TestCluster.config().build())
-                    .start()));
+                    .start()
+                    .bootstrap(TestCluster.IDS)));
   }
 
   @AfterEach

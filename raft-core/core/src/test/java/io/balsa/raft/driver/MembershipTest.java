@@ -49,13 +49,16 @@ final class MembershipTest {
 
       Outcome.Committed<Membership> promoted =
           commit(cluster, Optional.of(learning.id()), ids(cluster.all()), Set.of());
-      assertThat(promoted.result()).isEqualTo(Membership.ofVoters(ids(cluster.all())));
+      assertThat(promoted.result().withDirectories(Map.of()))
+          .isEqualTo(Membership.ofVoters(ids(cluster.all())));
 
       Member last = cluster.leader();
       List<Member> others = cluster.except(last);
       Outcome.Committed<Membership> removed =
           commit(cluster, Optional.of(promoted.id()), ids(others), Set.of());
-      assertThat(removed.result()).isEqualTo(Membership.ofVoters(ids(others)));
+      assertThat(removed.result().directories().keySet()).isEqualTo(ids(others));
+      assertThat(removed.result().withDirectories(Map.of()))
+          .isEqualTo(Membership.ofVoters(ids(others)));
       Member next = cluster.leaderOf(others);
       assertThat(next).isNotSameAs(last);
       last.node.close();
@@ -96,7 +99,8 @@ final class MembershipTest {
           "a committed change",
           () -> change(follower, Optional.empty(), others, Set.of()) instanceof Outcome.Committed);
 
-      assertThat(follower.node.status().membership()).isEqualTo(Membership.ofVoters(others));
+      assertThat(follower.node.status().membership().withDirectories(Map.of()))
+          .isEqualTo(Membership.ofVoters(others));
     }
   }
 
@@ -161,7 +165,12 @@ final class MembershipTest {
       cluster.await(
           "promotion of the new member",
           () ->
-              newMember.node.status().membership().equals(Membership.ofVoters(ids(cluster.all()))));
+              newMember
+                  .node
+                  .status()
+                  .membership()
+                  .withDirectories(Map.of())
+                  .equals(Membership.ofVoters(ids(cluster.all()))));
       cluster.awaitAgreement(cluster.all(), 100);
     }
   }

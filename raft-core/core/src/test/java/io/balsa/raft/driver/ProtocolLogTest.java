@@ -49,7 +49,8 @@ final class ProtocolLogTest {
             .transport(new MemoryNetwork().transport(self))
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
-            .start()) {
+            .start()
+            .bootstrap()) {
       node.awaitLeader(Duration.ofSeconds(30));
       node.propose(Bytes.utf8("x=1")).join();
       node.propose(Bytes.utf8("x=2")).join();

@@ -95,16 +95,13 @@ class StatusLogTest {
   void newNodeWaitsWithoutWarnings() {
     NodeId newNode = NodeId.of("n3");
     CoreStatus blank = status(newNode, Role.FOLLOWER, Participation.BLANK, Optional.empty());
-    CoreStatus refused = status(newNode, Role.FOLLOWER, Participation.REFUSED, Optional.empty());
-    new StatusLog("n3/g0", blank, 0).update(blank, refused, seconds(1));
+
+    new StatusLog("n3/g0", blank, 0).update(blank, blank, seconds(1));
     assertThat(lines.list)
         .extracting(ILoggingEvent::getFormattedMessage)
         .singleElement()
         .asString()
         .startsWith("n3/g0: waiting until a member adds this node to the group");
-
-    log.update(FOLLOWER, status(N1, Role.FOLLOWER, Participation.REFUSED, Optional.empty()), 0);
-    assertThat(warnings()).singleElement().asString().contains("the group already exists");
   }
 
   private List<String> warnings() {

@@ -69,15 +69,17 @@ final class TestCluster implements AutoCloseable {
 
   private RaftNode<String> start(
       NodeId id, ListMachine machine, FaultyLogStore logStore, MemorySnapshotStore snapshots) {
-    return RaftNode.builder(id, machine)
-        .initialVoters(IDS)
-        .logStore(logStore)
-        .snapshotStore(snapshots)
-        .transport(
-            new LossyTransport(
-                network.transport(id), message -> copiesPerMessage.applyAsInt(message)))
-        .config(config)
-        .start();
+    RaftNode<String> node =
+        RaftNode.builder(id, machine)
+            .initialVoters(IDS)
+            .logStore(logStore)
+            .snapshotStore(snapshots)
+            .transport(
+                new LossyTransport(
+                    network.transport(id), message -> copiesPerMessage.applyAsInt(message)))
+            .config(config)
+            .start();
+    return id.equals(IDS.get(0)) ? node.bootstrap() : node;
   }
 
   /** Restarts a member from its disks. A state machine without durable state starts empty. */

@@ -43,7 +43,7 @@ final class WitnessTest {
   private final MemorySnapshotStore witnessSnapshots = new MemorySnapshotStore();
 
   private RaftNode<String> dataMember(NodeId id) {
-    return start(id, MEMBERSHIP);
+    return start(id, MEMBERSHIP).bootstrap();
   }
 
   private RaftNode<String> start(NodeId id, Membership initial) {
@@ -161,7 +161,7 @@ final class WitnessTest {
   /** The membership lists n2 as a witness, so n2 doesn't receive the commands that its state machine needs. */
   @Test
   void dataMemberThatWasAddedAsWitnessStops() {
-    try (RaftNode<String> n1 = start(N1, Membership.ofVoters(List.of(N1)));
+    try (RaftNode<String> n1 = start(N1, Membership.ofVoters(List.of(N1))).bootstrap();
         RaftNode<String> n2 = start(N2, Membership.NONE)) {
       addLearner(n1, N2, List.of(N2));
       commit(n1, 1);
@@ -175,7 +175,7 @@ final class WitnessTest {
   /** The membership lists the witness as a data member, so the leader must not count it as a copy of the data. */
   @Test
   void witnessThatWasAddedAsDataMemberAcknowledgesNoCommands() {
-    try (RaftNode<String> n1 = start(N1, Membership.ofVoters(List.of(N1)));
+    try (RaftNode<String> n1 = start(N1, Membership.ofVoters(List.of(N1))).bootstrap();
         RaftHost host = witnessHost(witnessLog, witnessSnapshots);
         RaftWitness witness = host.openWitness(GroupId.DEFAULT, Membership.NONE)) {
       commit(n1, 1);

@@ -27,7 +27,8 @@ final class SingleNode {
             .transport(new MemoryNetwork().transport(self))
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
-            .start()) {
+            .start()
+            .bootstrap()) {
       node.awaitLeader(Duration.ofSeconds(30));
       Outcome<String> outcome = node.propose(Bytes.utf8("hello")).join();
       String result = ((Outcome.Committed<String>) outcome).result();

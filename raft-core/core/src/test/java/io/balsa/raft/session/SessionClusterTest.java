@@ -62,7 +62,8 @@ final class SessionClusterTest {
               .snapshotStore(snapshots)
               .transport(network.transport(id))
               .config(CONFIG)
-              .start();
+              .start()
+              .bootstrap();
     }
   }
 

@@ -7,7 +7,6 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Participation;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
@@ -117,7 +116,7 @@ public final class PodMembership {
       callers.add(caller);
     }
     NodeStatus status = node.status();
-    boolean isLost = status.participation() == Participation.REFUSED;
+    boolean isLost = false;
     Bytes state = isLost ? LOST_VOLUME : status.membership().data().group();
     return Bytes.utf8(status.self() + " " + state.toUtf8());
   }

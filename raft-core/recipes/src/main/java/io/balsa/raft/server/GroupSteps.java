@@ -194,10 +194,7 @@ record GroupSteps(Reconciler reconciler, ClusterView view, GroupId group) {
       return;
     }
     join(member);
-    if (members().isVoter(member)
-        && view.has(group, member, replica -> replica.participation() == Participation.REFUSED)) {
-      throw change(asLearner(member, true));
-    }
+
     if (!members().isVoter(member) && view.has(group, member, ReplicaStatus::takesPart)) {
       reconciler.onCatchingUp(Objects.requireNonNull(view.host(member).replicas().get(group)));
     }

@@ -161,6 +161,9 @@ final class Replicas<R> {
     unopened.remove(group);
     settings.onOpen.accept(node);
     node.start();
+    if (initial.isVoter(settings.self)) {
+      node.bootstrap();
+    }
     clients.add(node, settings.codec, settings.sessionLimits, node::query);
   }
 

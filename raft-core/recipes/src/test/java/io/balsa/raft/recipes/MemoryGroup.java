@@ -36,7 +36,8 @@ final class MemoryGroup<R> implements AutoCloseable {
               .transport(network.transport(voters.get(i)))
               .logStore(new MemoryLogStore())
               .snapshotStore(new MemorySnapshotStore())
-              .start());
+              .start()
+              .bootstrap());
     }
     var unused = leader();
   }

@@ -333,7 +333,7 @@ final class ReplicatedObjectsTest {
       assertThat(bank.ids.add(1)).isCompletedExceptionally();
       assertThat(first.status().leader()).isEmpty();
       try (RaftNode<?> second = startOneOfTwo("n2", new Bank().objects, network)) {
-        assertThat(second.stopped()).isNotDone();
+        second.bootstrap();
         assertThat(get(query)).isNotNegative();
         assertThat(get(command)).isEqualTo(5);
       }

@@ -132,7 +132,7 @@ final class CoreUnderTest {
   }
 
   List<String> receive(NodeId from, Message message) {
-    return step(new Input.Received(from, message));
+    return step(new Input.Received(from, 0, message));
   }
 
   /** Makes the leader receive an acknowledgement of all entries through an index, in the current term. */

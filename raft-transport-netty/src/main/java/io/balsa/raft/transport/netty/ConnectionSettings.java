@@ -17,12 +17,13 @@ record ConnectionSettings(
       HostResolver resolver,
       UnknownPeerHandler unknownPeers,
       ConnectionSecurity security) {
+    InboundDelivery deliveries = new InboundDelivery();
     return new ConnectionSettings(
         config,
-        new Handshake(config.self(), config.clusterId()),
+        new Handshake(config.self(), config.clusterId(), deliveries::cluster),
         sockets,
         new AddressLookup("balsa-lookup-" + config.self(), resolver),
-        new InboundDelivery(),
+        deliveries,
         unknownPeers,
         security,
         new MemberEndpoints());

@@ -2,6 +2,7 @@ package io.balsa.raft.transport.netty;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.wire.Frame;
 import io.balsa.raft.transport.netty.wire.FrameType;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -35,10 +37,13 @@ import java.util.function.Predicate;
  *
  * <p>The handshake matters when addresses are reassigned: a container that gets the address of another cluster's member
  * must not take part in that cluster's elections.
+ *
+ * @param clusterId the configured id
+ * @param cluster returns the current {@link HostIdentity#cluster}
  */
-record Handshake(NodeId self, long clusterId) {
+record Handshake(NodeId self, long clusterId, LongSupplier cluster) {
   static final int MAGIC = 0x42414C53; // "BALS"
-  static final int PROTOCOL_VERSION = 4;
+  static final int PROTOCOL_VERSION = 5;
 
   /** The maximum size of a frame's body until the handshake is complete, except for {@link HelloAnswer}. */
   static final int BODY_BYTES_MAX = 1024;
@@ -56,6 +61,7 @@ record Handshake(NodeId self, long clusterId) {
   /** @param endpoint this host's endpoint, or "" if it is unknown */
   Hello hello(NodeId receiver, ConnectionPurpose purpose, String endpoint) {
     return helloTo(clusterId)
+        .setCluster(cluster.getAsLong())
         .setSender(self.value())
         .setReceiver(receiver.value())
         .setPurpose(purpose.code())
@@ -208,6 +214,13 @@ record Handshake(NodeId self, long clusterId) {
           HandshakeRefusal.Reason.WRONG_CLUSTER,
           "cluster " + Long.toHexString(hello.getClusterId()),
           Long.toHexString(clusterId));
+    }
+    long own = cluster.getAsLong();
+    if (HostIdentity.areForeign(hello.getCluster(), own)) {
+      return refused(
+          HandshakeRefusal.Reason.WRONG_CLUSTER,
+          "a directory of cluster " + HostIdentity.format(hello.getCluster()),
+          HostIdentity.format(own));
     }
     return Optional.empty();
   }

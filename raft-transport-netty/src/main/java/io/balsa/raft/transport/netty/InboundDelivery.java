@@ -52,6 +52,12 @@ final class InboundDelivery {
     return host == null ? List.of() : host.messagesToStranger(node);
   }
 
+  /** Returns the host's {@link io.balsa.raft.model.HostIdentity#cluster}. */
+  long cluster() {
+    Inbound host = inbound;
+    return host == null ? 0 : host.identity().cluster();
+  }
+
   void peerUnreachable(NodeId peer) {
     deliver(host -> host.onPeerUnreachable(peer), "the failure of", peer);
   }

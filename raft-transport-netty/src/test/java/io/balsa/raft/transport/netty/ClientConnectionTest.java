@@ -196,7 +196,8 @@ final class ClientConnectionTest {
     try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {
       client.send(
           FrameType.HELLO,
-          new Handshake(NodeId.of("app"), 0).hello(A, ConnectionPurpose.MESSAGES, "127.0.0.1:9"));
+          new Handshake(NodeId.of("app"), 0, () -> 0)
+              .hello(A, ConnectionPurpose.MESSAGES, "127.0.0.1:9"));
       assertThat(client.readAnswer().getRefusalText()).contains("isn't a member");
     }
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.contract.RecordingInbound;
 import io.balsa.raft.transport.netty.wire.FrameType;
@@ -74,6 +75,21 @@ final class HandshakeTest {
   }
 
   @Test
+  void directoryOfAnotherClusterIsRefusedWithBothIds() throws Exception {
+    heard.setIdentity(new HostIdentity(0xA1, 1));
+    assertRefused(
+        hello().setCluster(0xB2),
+        HandshakeRefusal.Reason.WRONG_CLUSTER,
+        "a directory of cluster 00000000000000b2 instead of 00000000000000a1");
+  }
+
+  @Test
+  void blankDirectoryIsAccepted() throws Exception {
+    heard.setIdentity(new HostIdentity(0xA1, 1));
+    peerIsAccepted();
+  }
+
+  @Test
   void wrongReceiverIsRefused() throws Exception {
     assertRefused(
         hello().setReceiver("other"),
@@ -95,7 +111,7 @@ final class HandshakeTest {
     assertRefused(
         hello().setProtocolVersion(1),
         HandshakeRefusal.Reason.UNSUPPORTED_VERSION,
-        "protocol version 1 instead of 4");
+        "protocol version 1 instead of 5");
   }
 
   @Test
@@ -211,11 +227,13 @@ final class HandshakeTest {
   }
 
   private static Hello.Builder hello() {
-    return new Handshake(PEER, CLUSTER).hello(SELF, ConnectionPurpose.MESSAGES, "").toBuilder();
+    return new Handshake(PEER, CLUSTER, () -> 0)
+        .hello(SELF, ConnectionPurpose.MESSAGES, "").toBuilder();
   }
 
   private static WireBatch batch() {
-    GroupMessage message = new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(1));
+    GroupMessage message =
+        new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(1), HostIdentity.NONE);
     return WireBatch.newBuilder().addMessages(MessageCodec.encode(message)).build();
   }
 }

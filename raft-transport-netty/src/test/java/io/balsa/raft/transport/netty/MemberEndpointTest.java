@@ -178,6 +178,9 @@ final class MemberEndpointTest {
                     .heartbeatInterval(Duration.ofMillis(40))
                     .build())
             .start());
+    if (self.equals(A)) {
+      node(A).bootstrap();
+    }
   }
 
   private void addAsVoter(NodeId added, InetSocketAddress address) {

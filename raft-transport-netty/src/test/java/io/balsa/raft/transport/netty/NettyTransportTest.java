@@ -7,6 +7,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
@@ -56,7 +57,7 @@ final class NettyTransportTest {
     Message chunk =
         new Message.InstallSnapshotRequest(
             1, SnapshotMeta.NONE, 1, 0, Bytes.utf8("chunk"), true, 0, 0);
-    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, chunk)));
+    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, chunk, HostIdentity.NONE)));
     heard.awaitCount(r -> r.message().message().equals(chunk), 1);
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(2);
   }
@@ -68,7 +69,7 @@ final class NettyTransportTest {
           track(builder(A).outboundBytesMax(1 << 20).peer(B, addressOf(listener)).build());
       a.start(new RecordingInbound());
       try (Socket deaf = listener.accept()) {
-        var answer = new Handshake(B, 0).accept(Map.of());
+        var answer = new Handshake(B, 0, () -> 0).accept(Map.of());
         deaf.getOutputStream().write(RawClient.bytes(FrameType.HELLO_ANSWER, answer));
         await(() -> a.stats().peer(B).orElseThrow().connectionsOpened() == 1, a);
 
@@ -263,8 +264,12 @@ final class NettyTransportTest {
     NettyTransport a = start(A, new RecordingInbound());
     join(a, b);
     sendUntilHeard(a, heard);
-    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(13))));
-    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(14))));
+    a.send(
+        B,
+        List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(13), HostIdentity.NONE)));
+    a.send(
+        B,
+        List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(14), HostIdentity.NONE)));
     sendUntilHeard(a, heard);
     assertThat(a.stats().peer(B).orElseThrow().connectionsOpened()).isEqualTo(1);
   }
@@ -349,7 +354,7 @@ final class NettyTransportTest {
 
   private static GroupMessage ofBytes(int bytes) {
     Message message = new Message.ProposeRequest(1, 1, List.of(Bytes.wrap(new byte[bytes])));
-    return new GroupMessage(GroupId.DEFAULT, message);
+    return new GroupMessage(GroupId.DEFAULT, message, HostIdentity.NONE);
   }
 
   private interface Condition {

@@ -4,6 +4,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.contract.RecordingInbound;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class ProxiedPair implements AutoCloseable {
   }
 
   void send(Message message) {
-    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, message)));
+    a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, message, HostIdentity.NONE)));
   }
 
   CompletableFuture<Bytes> request(Bytes request) {

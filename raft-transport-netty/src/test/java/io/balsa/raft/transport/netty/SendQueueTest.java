@@ -6,6 +6,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -88,6 +89,6 @@ final class SendQueueTest {
 
   private static GroupMessage ofBytes(int bytes) {
     Message message = new Message.ProposeRequest(1, 1, List.of(Bytes.wrap(new byte[bytes])));
-    return new GroupMessage(GroupId.DEFAULT, message);
+    return new GroupMessage(GroupId.DEFAULT, message, HostIdentity.NONE);
   }
 }

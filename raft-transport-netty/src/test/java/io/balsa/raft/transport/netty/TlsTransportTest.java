@@ -12,6 +12,7 @@ import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.testkit.contract.RecordingInbound;
@@ -238,7 +239,9 @@ final class TlsTransportTest {
     int before = heard.received().size();
     int count = 100;
     for (int i = 0; i < count; i++) {
-      a.send(B, List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i))));
+      a.send(
+          B,
+          List.of(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i), HostIdentity.NONE)));
     }
     await(() -> heard.received().size() == before + count);
   }

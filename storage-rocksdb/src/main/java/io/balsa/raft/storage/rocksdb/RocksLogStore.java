@@ -2,14 +2,14 @@ package io.balsa.raft.storage.rocksdb;
 
 import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.format.OwnerFile;
+import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -104,9 +105,15 @@ public final class RocksLogStore implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
+  public Optional<Bytes> readIdentity() {
     checkUsable();
-    OwnerFile.claim(Disk.ofSystem(), Path.of(db.getName()), node);
+    return IdentityFile.read(Disk.ofSystem(), Path.of(db.getName()));
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    checkUsable();
+    IdentityFile.write(Disk.ofSystem(), Path.of(db.getName()), identity);
   }
 
   @Override

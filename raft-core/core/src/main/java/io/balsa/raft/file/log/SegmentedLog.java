@@ -1,12 +1,12 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
-import io.balsa.raft.file.format.OwnerFile;
+import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -30,7 +31,7 @@ public final class SegmentedLog implements LogStore {
    *
    *   store                  format and id of this log; every checksum covers the id (StoreFormatFile)
    *   lock                   locked while the log is open
-   *   owner                  the node that uses this log (OwnerFile)
+   *   identity               the node, directory and cluster (IdentityFile)
    *   tail                   the position up to which the log is durable (TailMark)
    *   0000000000000001.log   segments, in order (Segment, RecordFrame, RecordBody, EntryLayout)
    *   0000000000000002.log
@@ -117,9 +118,15 @@ public final class SegmentedLog implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
+  public Optional<Bytes> readIdentity() {
     checkUsable();
-    OwnerFile.claim(directory.disk(), directory.path(), node);
+    return IdentityFile.read(directory.disk(), directory.path());
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    checkUsable();
+    IdentityFile.write(directory.disk(), directory.path(), identity);
   }
 
   @Override

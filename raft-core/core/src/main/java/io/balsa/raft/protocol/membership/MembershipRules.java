@@ -31,7 +31,8 @@ public final class MembershipRules {
         priorities(current, change),
         union(current.witnesses(), change.witnesses()),
         data(current.data(), change.data()),
-        versions(current, change));
+        versions(current, change),
+        current.directories());
   }
 
   /** A new member starts with the group's version, which must not decrease. An older one stops itself. */

@@ -74,6 +74,9 @@ public final class Progress {
   /** The version of the follower's state machine; negative until it has reported one. */
   private int version = -1;
 
+  /** The directory that has stored the last trusted acknowledgement; 0 if there is none. */
+  private long directory;
+
   /** @param now the time that counts as the first contact; the follower then has an election timeout to respond */
   public Progress(long nextIndex, InflightWindow window, long now) {
     this.nextIndex = nextIndex;
@@ -116,7 +119,20 @@ public final class Progress {
    */
   public void trustFrom(long index) {
     trustedFrom = index;
+    directory = 0;
     heartbeatCommit = EntryId.ZERO;
+  }
+
+  /** Records the directory from which an acknowledgement came, if it is trusted. */
+  public void onDirectory(long id, long acknowledgedIndex) {
+    if (acknowledgedIndex >= Math.max(trustedFrom, acknowledged)) {
+      directory = id;
+    }
+  }
+
+  /** Returns the directory that has stored the last trusted acknowledgement; 0 if there is none. */
+  public long directory() {
+    return directory;
   }
 
   /** Returns whether the follower's acknowledgements don't count towards a quorum yet. */

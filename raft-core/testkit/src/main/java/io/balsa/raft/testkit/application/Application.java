@@ -40,11 +40,17 @@ public final class Application {
 
   private final Stage stage;
   private final List<NodeId> ids;
+  private final List<NodeId> firstHosts;
   private final List<Group> groups = new ArrayList<>();
   private final SortedMap<NodeId, HostApplication> hosts = new TreeMap<>();
 
-  /** Creates an application without groups of its own. */
-  public Application(World world, RaftConfig config, List<NodeId> hosts) {
+  /**
+   * Creates an application without groups of its own.
+   *
+   * @param firstHosts the hosts that bootstrap the cluster
+   */
+  public Application(World world, RaftConfig config, List<NodeId> hosts, List<NodeId> firstHosts) {
+    this.firstHosts = firstHosts;
     this.stage = new Stage(world, config);
     this.ids = hosts;
   }
@@ -83,7 +89,11 @@ public final class Application {
   private void add(BiFunction<Group, NodeId, Replica<?>> newReplica) {
     List<NodeId> members = new ArrayList<>(ids);
     while (members.size() > REPLICAS) {
-      members.remove(stage.pick(members));
+      NodeId dropped = stage.pick(members);
+      // The other hosts may join the cluster only through a first host.
+      if (members.stream().anyMatch(id -> !id.equals(dropped) && firstHosts.contains(id))) {
+        members.remove(dropped);
+      }
     }
     groups.add(new Group(stage, new GroupId(groups.size() + 1L), members, newReplica));
   }

@@ -4,10 +4,7 @@ import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.Participation;
-import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +25,9 @@ final class Group {
 
   final Stage stage;
   final GroupId id;
-  final Membership initial;
+  private Membership initial;
   private final List<Replica<?>> replicas = new ArrayList<>();
+  private final Map<NodeId, Long> directories = new TreeMap<>();
   private final TreeMap<Long, NodeId> leaders = new TreeMap<>();
   private final boolean changesMembers;
 
@@ -50,11 +48,25 @@ final class Group {
         Membership.ofVoters(hosts)
             .withPriorities(stage.oneIn(2) ? Map.of(stage.pick(hosts), 1) : Map.of());
     this.changesMembers = stage.oneIn(2);
-    this.deletes =
-        !changesMembers
-            && hosts.size() > 2
-            && stage.config.bootstrapQuorum() != RaftConfig.BootstrapQuorum.MAJORITY;
+    this.deletes = !changesMembers && hosts.size() > 2 && stage.oneIn(2);
     hosts.forEach(host -> replicas.add(newReplica.apply(this, host)));
+  }
+
+  Membership initial() {
+    return initial;
+  }
+
+  /** Opens the replica. The operator creates the group once it knows the directories of all its hosts. */
+  void onStarted(Replica<?> replica, long directory) {
+    if (directories.size() == replicas.size()) {
+      replica.openSoon();
+      return;
+    }
+    directories.put(replica.id, directory);
+    if (directories.size() == replicas.size()) {
+      initial = initial.withDirectories(directories);
+      replicas.forEach(Replica::openSoon);
+    }
   }
 
   List<Replica<?>> replicas() {
@@ -239,14 +251,6 @@ final class Group {
     for (Replica<?> replica : replicas) {
       if (!led.membership().contains(replica.id)) {
         var unused = leader.node().addMember(replica.id, replica.id.value());
-      } else if (deletes
-          && replica.node().status().participation() == Participation.REFUSED
-          && led.membership().isVoter(replica.id)) {
-        var unused =
-            leader
-                .node()
-                .changeMembership(
-                    MembershipChange.removing(led.membershipId(), led.membership(), replica.id));
       }
       if (!led.membership().isVoter(replica.id)
           || replica.node().status().appliedIndex() < led.lastIndex()) {

@@ -69,7 +69,7 @@ final class RemoteClients {
 
     Seed(Group group, NodeId id) {
       super(group, id);
-      hosts = List.copyOf(group.initial.members());
+      hosts = List.copyOf(group.initial().members());
       remote =
           RaftClient.builder(this::request, id.value())
               .runtime(process)

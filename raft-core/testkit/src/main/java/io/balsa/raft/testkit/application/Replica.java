@@ -78,7 +78,11 @@ abstract class Replica<R> {
   final void onStarted(HostApplication started) {
     application = started;
     isOpen = false;
-    started.runBlocking(this::open);
+    group.onStarted(this, started.host.identity().directory());
+  }
+
+  final void openSoon() {
+    application().runBlocking(this::open);
   }
 
   private void open() {
@@ -95,7 +99,7 @@ abstract class Replica<R> {
       stage.world.reached("GROUP_RETURNED");
     }
     RaftNode<R> opened =
-        owner.host.createGroup(group.id, recover(), returns ? Membership.NONE : group.initial);
+        owner.host.createGroup(group.id, recover(), returns ? Membership.NONE : group.initial());
     owner.process.checkAlive();
     boolean isBlank = opened.status().participation() == Participation.BLANK;
     stage.check(

@@ -1,14 +1,12 @@
 package io.balsa.raft.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
@@ -73,14 +71,12 @@ public abstract class LogStoreContract {
   }
 
   @Test
-  void storeBelongsToTheFirstNodeThatClaimsIt() throws Exception {
-    store.claim(NodeId.of("first"));
+  void latestIdentitySurvivesReopening() throws Exception {
+    assertThat(store.readIdentity()).isEmpty();
+    store.writeIdentity(Bytes.utf8("the first identity"));
+    store.writeIdentity(Bytes.utf8("second"));
     store = reopen(store);
-    assertThatThrownBy(() -> store.claim(NodeId.of("second")))
-        .isInstanceOf(InvalidConfigException.class)
-        .hasMessageContainingAll("first", "second");
-    store = reopen(store);
-    store.claim(NodeId.of("first"));
+    assertThat(store.readIdentity()).contains(Bytes.utf8("second"));
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipEntry;
 import io.balsa.raft.model.NodeId;
@@ -23,7 +24,7 @@ import java.util.TreeSet;
 /** Generates valid messages of every kind. The same seed generates the same messages. Not thread-safe. */
 public final class RandomMessages {
   /** The number of message kinds. */
-  public static final int KINDS = 18;
+  public static final int KINDS = 19;
 
   private static final int PAYLOAD_BYTES_MAX = 200;
   private static final int LIST_SIZE_MAX = 6;
@@ -38,13 +39,17 @@ public final class RandomMessages {
   public List<GroupMessage> oneOfEach() {
     List<GroupMessage> all = new ArrayList<>();
     for (int kind = 0; kind < KINDS; kind++) {
-      all.add(new GroupMessage(group(), ofKind(kind)));
+      all.add(new GroupMessage(group(), ofKind(kind), sender()));
     }
     return all;
   }
 
   public GroupMessage next() {
-    return new GroupMessage(group(), ofKind(random.nextInt(KINDS)));
+    return new GroupMessage(group(), ofKind(random.nextInt(KINDS)), sender());
+  }
+
+  private HostIdentity sender() {
+    return new HostIdentity(random.nextLong(), random.nextLong());
   }
 
   private Message ofKind(int kind) {
@@ -77,6 +82,7 @@ public final class RandomMessages {
       case 16 ->
           new Message.InstallSnapshotResponse(number(), random.nextLong(), number() - 1, bytes());
       case 17 -> new Message.HostHeartbeat(random.nextLong(), random.nextBoolean());
+      case 18 -> new Message.Introduction(bytes());
       default -> throw new AssertionError("there is no kind " + kind);
     };
   }

@@ -1,6 +1,7 @@
 package io.balsa.raft.testkit.contract;
 
 import io.balsa.raft.message.GroupMessage;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
 import java.util.ArrayList;
@@ -22,8 +23,19 @@ public final class RecordingInbound implements Transport.Inbound {
   private final List<Received> received = new ArrayList<>();
   private final List<NodeId> unreachable = new ArrayList<>();
 
+  private volatile HostIdentity identity = HostIdentity.NONE;
+
   /** A received message. */
   public record Received(NodeId from, GroupMessage message) {}
+
+  @Override
+  public HostIdentity identity() {
+    return identity;
+  }
+
+  public void setIdentity(HostIdentity value) {
+    identity = value;
+  }
 
   @Override
   public void onMessages(NodeId from, List<GroupMessage> messages) {

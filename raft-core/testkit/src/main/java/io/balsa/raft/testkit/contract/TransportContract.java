@@ -9,6 +9,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
@@ -101,7 +102,10 @@ public abstract class TransportContract {
     new Random(7).nextBytes(payload);
     List<Entry> entries = List.of(Entry.command(new EntryId(1, 1), Bytes.wrap(payload)));
     GroupMessage big =
-        new GroupMessage(GroupId.DEFAULT, new Message.AppendRequest(1, EntryId.ZERO, entries, 0));
+        new GroupMessage(
+            GroupId.DEFAULT,
+            new Message.AppendRequest(1, EntryId.ZERO, entries, 0),
+            HostIdentity.NONE);
     a.send(B, List.of(big));
 
     receivedByB.awaitCount(notProbe(), 1);
@@ -142,7 +146,8 @@ public abstract class TransportContract {
       Runnable sending =
           () -> {
             for (int i = 0; i < 500; i++) {
-              a.send(B, List.of(new GroupMessage(id, new Message.TimeoutNow(i))));
+              a.send(
+                  B, List.of(new GroupMessage(id, new Message.TimeoutNow(i), HostIdentity.NONE)));
             }
           };
       senders.add(new Thread(sending, "sender-" + group));
@@ -270,7 +275,10 @@ public abstract class TransportContract {
         probe ->
             probe.message().group().equals(PROBES) && probe.message().message().term() >= first;
     while (System.nanoTime() < deadline) {
-      from.send(to, List.of(new GroupMessage(PROBES, new Message.TimeoutNow(nextProbe++))));
+      from.send(
+          to,
+          List.of(
+              new GroupMessage(PROBES, new Message.TimeoutNow(nextProbe++), HostIdentity.NONE)));
       if (received.awaitMessage(isProbe, PROBE_INTERVAL_MILLIS)) {
         return;
       }
@@ -302,7 +310,7 @@ public abstract class TransportContract {
   protected static List<GroupMessage> numbered(int first, int count) {
     List<GroupMessage> messages = new ArrayList<>();
     for (int i = first; i < first + count; i++) {
-      messages.add(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i)));
+      messages.add(new GroupMessage(GroupId.DEFAULT, new Message.TimeoutNow(i), HostIdentity.NONE));
     }
     return messages;
   }

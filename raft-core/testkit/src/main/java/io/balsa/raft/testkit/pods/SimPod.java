@@ -45,6 +45,9 @@ public record SimPod(SimProcess process, RaftNode<?> node) {
             .start()
             .openGroup(GroupId.DEFAULT, objects, pods.initialMembership());
     node.onFailure(process.world()::fail);
+    if (pods.initialMembership().isVoter(self)) {
+      node.bootstrap();
+    }
     var unused = objects.connect(node);
     PodMembership.start(
         node,

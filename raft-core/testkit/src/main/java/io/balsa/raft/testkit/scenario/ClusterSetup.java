@@ -8,7 +8,6 @@ import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.protocol.CoreConfig;
 import io.balsa.raft.testkit.invariant.LogImage;
@@ -16,9 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The arguments of the command {@code cluster}. */
@@ -48,12 +48,16 @@ record ClusterSetup(Command command, long electionNanos, long heartbeatNanos) {
             .withPriorities(command.numbers("priorities"))
             .withWitnesses(nodes("witnesses"));
     long seed = 1;
+    SortedMap<NodeId, Long> founders = new TreeMap<>();
+    membership.members().forEach(node -> founders.put(node, ScenarioNode.FIRST_DIRECTORY));
+    founders.keySet().removeAll(nodes("late"));
     for (NodeId node : membership.members()) {
-      cluster.add(new ScenarioNode(cluster, config(node), seed++, durableLog(node, membership)));
+      cluster.add(
+          new ScenarioNode(cluster, config(node), seed++, durableLog(node, membership), founders));
     }
     for (NodeId node : nodes("spares")) {
       LogImage emptyLog = new LogImage(SnapshotMeta.NONE);
-      cluster.add(new ScenarioNode(cluster, config(node), seed++, emptyLog));
+      cluster.add(new ScenarioNode(cluster, config(node), seed++, emptyLog, founders));
     }
     return cluster;
   }
@@ -70,11 +74,6 @@ record ClusterSetup(Command command, long electionNanos, long heartbeatNanos) {
             .uncommittedBytesMax(number("uncommitted", 1 << 20))
             .commandBytesMax(number("command", 1 << 16))
             .leaseClockDriftPpm(number("lease-drift", 0))
-            .bootstrapQuorum(
-                command
-                    .option("bootstrap")
-                    .map(text -> BootstrapQuorum.valueOf(text.toUpperCase(Locale.ROOT)))
-                    .orElse(BootstrapQuorum.ALL))
             .quiesceAfter(
                 Duration.ofNanos(command.option("quiesce").map(ClusterSetup::nanos).orElse(0L)))
             .buildUnchecked();
@@ -88,9 +87,6 @@ record ClusterSetup(Command command, long electionNanos, long heartbeatNanos) {
     long term = number("term", Math.toIntExact(lastTerm));
     if (term > 0) {
       durableLog.writeHardState(new HardState(term, Optional.empty()));
-    } else if (!nodes("blank").contains(node)) {
-      durableLog.writeHardState(
-          new HardState(0, Optional.of(node))); // the vote shows that all initial voters responded
     }
     if (!entries.isEmpty()) {
       durableLog.replaceFrom(entries);

@@ -5,7 +5,7 @@ import io.balsa.raft.model.NodeId;
 import io.balsa.raft.protocol.ProtocolPrinter;
 
 /** A message in flight. */
-record Envelope(NodeId from, NodeId to, Message message) {
+record Envelope(NodeId from, long directory, NodeId to, Message message) {
 
   /** Returns the first word of the message's printed form. */
   String kind() {

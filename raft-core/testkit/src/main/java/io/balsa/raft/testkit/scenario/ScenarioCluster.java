@@ -77,7 +77,7 @@ final class ScenarioCluster implements ClusterView {
   void send(ScenarioNode from, NodeId to, Message message) {
     invariants.onSent(from, to, message);
     if (!cutLinks.contains(link(from.id(), to))) {
-      inFlight.add(new Envelope(from.id(), to, message));
+      inFlight.add(new Envelope(from.id(), from.directory(), to, message));
     }
   }
 

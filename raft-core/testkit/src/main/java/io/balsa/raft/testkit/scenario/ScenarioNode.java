@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A node of a scenario: the real core with a minimal driver. Each step applies committed entries and makes all writes
@@ -33,6 +34,9 @@ import java.util.TreeMap;
  */
 final class ScenarioNode implements NodeView {
   private static final int WAKEUPS_MAX = 1_000;
+
+  /** The id of each node's directory until it is wiped. */
+  static final long FIRST_DIRECTORY = 1;
 
   private record WaitingSend(long afterPersistId, Send send) {}
 
@@ -53,6 +57,8 @@ final class ScenarioNode implements NodeView {
   private boolean running = true;
   private long incarnation = 1;
   private long nowNanos;
+  private long directory = FIRST_DIRECTORY;
+  private final SortedMap<NodeId, Long> founders;
 
   private final Deque<PersistBatch> unwritten = new ArrayDeque<>();
   private final List<WaitingSend> waitingSends = new ArrayList<>();
@@ -69,7 +75,13 @@ final class ScenarioNode implements NodeView {
 
   private boolean isStalled;
 
-  ScenarioNode(ScenarioCluster cluster, CoreConfig config, long seed, LogImage durableLog) {
+  ScenarioNode(
+      ScenarioCluster cluster,
+      CoreConfig config,
+      long seed,
+      LogImage durableLog,
+      SortedMap<NodeId, Long> founders) {
+    this.founders = founders;
     this.cluster = cluster;
     this.config = config;
     this.seed = seed;
@@ -77,7 +89,16 @@ final class ScenarioNode implements NodeView {
     this.initialBase = durableLog.base();
     this.cache = durableLog.copy();
     this.core = RaftCore.restore(config, durableLog.restored(incarnation), appliedIndex(), seed, 0);
-    this.status = core.status();
+    identify();
+  }
+
+  private void identify() {
+    core.step(nowNanos, new Input.Identified(directory, founders, new TreeSet<>()));
+    status = core.status();
+  }
+
+  long directory() {
+    return directory;
   }
 
   private long appliedIndex() {
@@ -348,7 +369,7 @@ final class ScenarioNode implements NodeView {
       SnapshotMeta sent = Objects.requireNonNull(sentSnapshots.get(response.transferId()));
       step(new Input.SnapshotSent(envelope.from(), sent));
     } else {
-      step(new Input.Received(envelope.from(), envelope.message()));
+      step(new Input.Received(envelope.from(), envelope.directory(), envelope.message()));
     }
   }
 
@@ -439,6 +460,7 @@ final class ScenarioNode implements NodeView {
     }
     config = new CoreConfig(id(), config.group(), config.settings(), isWitness() != asOtherKind, 0);
     cluster.invariants().onWiped(this);
+    directory++;
     durableLog = new LogImage(asNewcomer ? SnapshotMeta.NONE : initialBase);
     cache = durableLog.copy();
     snapshot = Optional.empty();
@@ -457,7 +479,7 @@ final class ScenarioNode implements NodeView {
     core =
         RaftCore.restore(
             config, durableLog.restored(incarnation), appliedIndex(), seed + incarnation, nowNanos);
-    status = core.status();
+    identify();
     start();
   }
 

@@ -20,9 +20,9 @@ import java.util.function.Predicate;
  * Runs the commands of one scenario and returns their output. Not thread-safe.
  *
  * <pre>
- * cluster voters=n1,n2,n3 [learners=n4] [spares=n5] [blank=n1] [log=10@t1] [n2=1,1,2] [term=3] [election=1s] [heartbeat=100ms]
+ * cluster voters=n1,n2,n3 [learners=n4] [spares=n5] [log=10@t1] [n2=1,1,2] [term=3] [election=1s] [heartbeat=100ms]
  *     [entries=64] [inflight=8] [uncommitted=1000] [lease-drift=ppm]    log: for all nodes; n2: the terms of its entries
- *     [bootstrap=majority]                                              a majority of blank voters may start the group
+ *     [late=n3]                                                         voters that have missed the bootstrap
  *     [priorities=n1:2] [witnesses=n3]                                  see "change"
  * elect n1                  quietly makes n1 the leader and settles
  * propose n1 "x=1" …        read n1 [lease]        transfer n1 [n2]      unreachable n2 n1        silent n2 n1

@@ -46,6 +46,11 @@ final class CoreEvents {
       countLateResponse(received.message());
     } else if (input instanceof Input.ReadBarrier read && read.byLease()) {
       leaseRead = read.readId();
+    } else if (input instanceof Input.Identified host) {
+      countIf(
+          !host.founders().isEmpty()
+              && !host.founders().keySet().containsAll(simulation.initial().voters()),
+          Coverage.STARTED_BY_MAJORITY);
     } else if (input instanceof Input.Persisted) {
       life.pass(CrashPoint.DURABLE_REPORTED);
     } else if (input instanceof Input.Applied) {
@@ -148,13 +153,11 @@ final class CoreEvents {
       simulation.reached(Coverage.REMOVAL_DETECTED);
     } else if (before == Participation.REMOVED) {
       simulation.reached(Coverage.REMOVED_NODE_RETURNED);
-    } else if (status.participation() == Participation.REFUSED) {
-      simulation.reached(Coverage.DISK_LOST_NODE_REFUSED);
+
     } else if (status.participation() == Participation.MEMBER) {
       if (life.node().hasLostDisk()) {
         simulation.reached(Coverage.DISK_LOST_NODE_READMITTED);
-      } else if (!status.missingVoters().isEmpty()) {
-        simulation.reached(Coverage.STARTED_BY_MAJORITY);
+
       } else if (status.term() > 0 && status.membership().membership().isVoter(status.self())) {
         simulation.reached(Coverage.LATE_VOTER_ADMITTED);
       }

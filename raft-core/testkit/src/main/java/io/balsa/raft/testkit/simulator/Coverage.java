@@ -16,7 +16,7 @@ public enum Coverage {
   DISK_LOST,
   DEMOTED_VOTER_LOST_DISK,
   DISK_LOST_BEFORE_LAST_START,
-  DISK_LOST_NODE_REFUSED,
+
   DISK_LOST_NODE_READMITTED,
   /** A node with a blank disk took part in the first election although it hadn't reached all initial voters. */
   STARTED_BY_MAJORITY,

@@ -80,9 +80,7 @@ final class DiskLoss<S extends StateMachine<?>> {
     Set<NodeId> blank = new TreeSet<>();
     for (SimNode<?> node : simulation.nodes()) {
       Participation participation = node.status().participation();
-      if (node.hasBlankDisk()
-          || participation == Participation.BLANK
-          || participation == Participation.REFUSED) {
+      if (node.hasBlankDisk() || participation == Participation.BLANK) {
         blank.add(node.id());
       }
     }

@@ -3,7 +3,6 @@ package io.balsa.raft.testkit.simulator;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.Participation;
 import io.balsa.raft.protocol.ApplyRange;
 import io.balsa.raft.protocol.CoreObserver;
 import io.balsa.raft.protocol.CoreStatus;
@@ -36,7 +35,6 @@ final class ObservedCore implements CoreObserver {
 
   private @Nullable CoreEvents events;
   private long acceptedThrough;
-  private boolean wasCalledLearner;
 
   ObservedCore(Incarnation life) {
     this.life = life;
@@ -122,25 +120,14 @@ final class ObservedCore implements CoreObserver {
     ready.apply().ifPresent(this::checkApplied);
     ready.compact().ifPresent(node.cache()::compact);
     checkDecisions(ready);
-    checkRefusal(before.participation(), status.participation());
+
     Objects.requireNonNull(events).onReady(before, ready);
   }
 
   private void onReceived(Message message) {
-    wasCalledLearner |=
-        message instanceof Message.HeartbeatRequest heartbeat
-            && heartbeat.learnerSince().isPresent();
+
     if (simulation.swarm().leases()) {
       simulation.leases().onReceived(node.id(), message);
-    }
-  }
-
-  /** A voter that has lost its disk reports that it needs an operator, until a leader treats it as a learner. */
-  private void checkRefusal(Participation before, Participation after) {
-    if (before == Participation.REFUSED && after != before && !wasCalledLearner) {
-      throw new PropertyViolation(
-          "RefusalLasts",
-          node.id() + " becomes " + after + ", but no leader has made it a learner");
     }
   }
 

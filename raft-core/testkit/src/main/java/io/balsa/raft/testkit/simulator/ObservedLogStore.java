@@ -1,9 +1,9 @@
 package io.balsa.raft.testkit.simulator;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
@@ -11,6 +11,7 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 
 /** Reports the default group's calls of a log store to the {@link ExpectedLog}, and passes their crash points. */
@@ -31,8 +32,13 @@ final class ObservedLogStore implements LogStore {
   }
 
   @Override
-  public void claim(NodeId node) {
-    store.claim(node);
+  public Optional<Bytes> readIdentity() {
+    return store.readIdentity();
+  }
+
+  @Override
+  public void writeIdentity(Bytes identity) {
+    store.writeIdentity(identity);
   }
 
   @Override

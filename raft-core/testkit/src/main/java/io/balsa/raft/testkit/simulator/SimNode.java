@@ -258,6 +258,9 @@ final class SimNode<S extends StateMachine<?>> implements NodeView {
                   new ObservedSnapshotStore(life, FileSnapshotStore.on(files, SNAPSHOTS)))
               .start();
       open(life);
+      if (simulation.initial().isVoter(id)) { // like a careless operator, at each start
+        host.bootstrap(simulation.initial().voters());
+      }
       life.process().checkAlive();
       state = State.RUNNING;
       startApplication(life);

@@ -83,7 +83,7 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
             .withWitnesses(voters.subList(swarm.nodes - swarm.witnesses, swarm.nodes))
             .withPriorities(priorities);
     ids.forEach(id -> nodes.add(new SimNode<>(this, id)));
-    this.application = new Application(world, swarm.raft, ids);
+    this.application = new Application(world, swarm.raft, ids, voters);
     boolean keepsDisks = !swarm.has(FaultKind.LOST_DISKS);
     if (enablesBuiltIn("groups", keepsDisks ? 0.3 : 0)) {
       application.addLedgers();

@@ -46,7 +46,8 @@ final class BlockedCloseTest {
             .transport(new MemoryNetwork(process).transport(A))
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
-            .start();
+            .start()
+            .bootstrap(List.of(A));
     RaftNode<?> node = host.openGroup(GroupId.DEFAULT, new RegisterMap(), List.of(A));
     node.awaitLeader(Duration.ofSeconds(10));
     var unused = node.query(ReadMode.LOCAL, () -> process.join(queryEnd));

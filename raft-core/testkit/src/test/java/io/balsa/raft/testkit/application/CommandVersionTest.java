@@ -35,7 +35,7 @@ final class CommandVersionTest {
   @Test
   void newGroupAcceptsItsFirstCommandAndIgnoresWitnesses() {
     Membership initial = Membership.ofVoters(all).withWitnesses(List.of(c.id));
-    RaftNode<Long> node = a.host.openGroup(GROUP, new TestHost.Counter(2), initial);
+    RaftNode<Long> node = a.host.openGroup(GROUP, new TestHost.Counter(2), initial).bootstrap();
     b.host.openGroup(GROUP, new TestHost.Counter(2), initial);
     c.host.openWitness(GROUP, initial);
     node.awaitLeader(PAUSE);
@@ -114,7 +114,8 @@ final class CommandVersionTest {
   void sessionsPassTheVersionsOn() {
     var machine =
         new SessionStateMachine<>(new TestHost.Counter(1), SessionStateMachine.ResultCodec.LONG);
-    var session = runtime.join(RaftSession.open(a.host.openGroup(GROUP, machine, List.of(a.id))));
+    var session =
+        runtime.join(RaftSession.open(a.host.openGroup(GROUP, machine, List.of(a.id)).bootstrap()));
     assertThatThrownBy(() -> runtime.join(session.propose(Bytes.ofLong(2))))
         .hasMessageContaining("requires version 2");
     assertThat(runtime.join(session.propose(Bytes.ofLong(1)))).isEqualTo(1);

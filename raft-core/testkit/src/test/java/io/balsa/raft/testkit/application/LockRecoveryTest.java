@@ -65,6 +65,9 @@ final class LockRecoveryTest {
       locks = objects.addLocks("locks");
       var node =
           host.openGroup(GroupId.DEFAULT, objects, Stream.of(voters).map(NodeId::of).toList());
+      if (node.status().membership().isVoter(node.status().self())) {
+        node.bootstrap();
+      }
       var unused = objects.connect(node);
       objects.serve(ClientService.on(node.transport()));
       return node;

@@ -107,6 +107,9 @@ final class RaftClientTest {
                 GROUP,
                 new SessionStateMachine<>(machine, ResultCodec.LONG),
                 Stream.of(voters).map(NodeId::of).toList()));
+    if (List.of(voters).contains(name)) {
+      node(name).bootstrap();
+    }
     Objects.requireNonNull(services.get(name)).add(node(name), ResultCodec.LONG);
   }
 

@@ -16,6 +16,7 @@ import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.MembershipChange;
 import io.balsa.raft.model.MembershipEntry;
@@ -139,8 +140,8 @@ final class RareCallsTest {
     runtime.advance(MINUTE);
     b.close();
     long term = a.status().term() + 1;
-    Peer former = new Peer(NodeId.of("former"));
-    Peer leader = new Peer(C);
+    Peer former = new Peer(NodeId.of("former"), a);
+    Peer leader = new Peer(C, a);
     former.send(probe(term));
     for (int second = 0; second < 13; second++) {
       former.send(chunk(a, term, 1, 100, 0));
@@ -162,7 +163,7 @@ final class RareCallsTest {
     RaftNode<?> a = open(A, new RegisterMap(), A);
     a.awaitLeader(MINUTE);
     long term = a.status().term() + 1;
-    Peer leader = new Peer(B);
+    Peer leader = new Peer(B, a);
     leader.send(probe(term));
     leader.send(chunk(a, term, oldId, 100, 0), chunk(a, term, oldId, 100, 8));
 
@@ -203,7 +204,7 @@ final class RareCallsTest {
 
   /** Sends chunks of eight bytes, and returns the acknowledged offsets. */
   private List<Long> sendChunks(RaftNode<?> a, long... offsets) {
-    Peer peer = new Peer(B);
+    Peer peer = new Peer(B, a);
     peer.send(chunk(a, a.status().term(), 1, 1, offsets[0])); // A sender waits after this one.
     peer.send(
         LongStream.of(offsets)
@@ -219,15 +220,18 @@ final class RareCallsTest {
   private final class Peer implements Transport.Inbound {
     private final List<GroupMessage> inbox = new ArrayList<>();
     private final Transport transport;
+    private final long cluster;
 
-    Peer(NodeId id) {
+    Peer(NodeId id, RaftNode<?> a) {
+      cluster = a.identity().cluster();
       transport = network.transport(id);
       transport.start(this);
     }
 
     void send(Message... messages) {
       for (Message message : messages) {
-        transport.send(A, List.of(new GroupMessage(GroupId.DEFAULT, message)));
+        transport.send(
+            A, List.of(new GroupMessage(GroupId.DEFAULT, message, new HostIdentity(cluster, 1))));
       }
       runtime.runDueTasks();
     }
@@ -308,13 +312,15 @@ final class RareCallsTest {
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {
-    return RaftHost.builder(self)
-        .runtime(runtime)
-        .config(config.build())
-        .transport(network.transport(self))
-        .logStore(new MemoryLogStore())
-        .snapshotStore(new MemorySnapshotStore())
-        .start()
-        .openGroup(GroupId.DEFAULT, machine, List.of(voters));
+    var node =
+        RaftHost.builder(self)
+            .runtime(runtime)
+            .config(config.build())
+            .transport(network.transport(self))
+            .logStore(new MemoryLogStore())
+            .snapshotStore(new MemorySnapshotStore())
+            .start()
+            .openGroup(GroupId.DEFAULT, machine, List.of(voters));
+    return List.of(voters).contains(self) ? node.bootstrap() : node;
   }
 }

@@ -71,6 +71,7 @@ final class RemoteLocksTest {
             .logStore(new MemoryLogStore())
             .snapshotStore(new MemorySnapshotStore())
             .start()
+            .bootstrap(List.of(id))
             .openGroup(GroupId.DEFAULT, member, Membership.ofVoters(List.of(id)));
     entries = () -> node.status().lastIndex();
     runtime.join(member.connect(node));

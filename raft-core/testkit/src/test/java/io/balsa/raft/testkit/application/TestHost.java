@@ -55,7 +55,8 @@ final class TestHost {
   }
 
   RaftNode<Long> open(int version, List<NodeId> voters) {
-    return host.openGroup(GROUP, new Counter(version), voters);
+    var node = host.openGroup(GROUP, new Counter(version), voters);
+    return node.status().membership().isVoter(id) ? node.bootstrap() : node;
   }
 
   /** Counts the commands. Each one is the version that it requires. */

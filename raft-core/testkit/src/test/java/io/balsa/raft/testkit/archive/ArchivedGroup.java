@@ -118,6 +118,7 @@ final class ArchivedGroup {
               .logStore(new MemoryLogStore())
               .snapshotStore(new MemorySnapshotStore())
               .start()
+              .bootstrap(ids)
               .openGroup(GroupId.DEFAULT, machine, Membership.ofVoters(ids));
       Archiver archiver =
           Archiver.start(

@@ -212,7 +212,8 @@ final class RestoreTest {
             .openGroup(
                 GroupId.DEFAULT,
                 SessionStateMachine.of(original, ResultCodec.LONG),
-                Membership.ofVoters(List.of(id)));
+                Membership.ofVoters(List.of(id)))
+            .bootstrap();
     RaftSession<Long> session = runtime.join(RaftSession.open(node));
     runtime.join(session.propose(Bytes.ofLong(1)));
     Archive own = new Archive(new MapStore(), Optional.empty());

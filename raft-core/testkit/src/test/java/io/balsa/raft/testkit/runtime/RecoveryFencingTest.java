@@ -146,6 +146,8 @@ final class RecoveryFencingTest {
   @BeforeEach
   void commitAndStop() {
     start(n1, n2, n3);
+    n1.node.bootstrap();
+    runtime.advance(SETTLE);
     assertThat(n1.add(1000).epoch()).isZero();
     runtime.advance(SETTLE);
     stop(n1, n2, n3);
@@ -207,6 +209,24 @@ final class RecoveryFencingTest {
     start(n2);
     assertThat(n2.add(1).epoch()).isEqualTo(2);
     assertThat(n2.read()).isEqualTo(1002);
+  }
+
+  @Test
+  void memberThatIsRestoredAgainCannotLeadWithoutTheLaterCommands() {
+    EntryId backup = new EntryId(1, 10);
+    List.of(n1, n2, n3).forEach(machine -> machine.restore(backup, 1000, initial));
+    List.of(n1, n2, n3).forEach(Machine::start);
+    runtime.join(n3.host.cluster());
+    stop(n3);
+    runtime.advance(SETTLE);
+    n1.add(1);
+    stop(n1, n2);
+
+    n2.restore(backup, 1000, initial);
+    start(n2, n3);
+    assertThat(n3.node.status().leader()).isEmpty();
+    start(n1);
+    assertThat(n2.read()).isEqualTo(1001);
   }
 
   @Test

@@ -113,7 +113,7 @@ final class ResumedTransferTest {
     rewrite("1", "2", "3", "4", "5");
     senderHost = host(A);
     receiverHost = host(B);
-    sender = senderHost.openGroup(GROUP, original, List.of(A));
+    sender = senderHost.openGroup(GROUP, original, List.of(A)).bootstrap();
     sender.awaitLeader(OUTAGE);
     compactLog();
     openReceiver();

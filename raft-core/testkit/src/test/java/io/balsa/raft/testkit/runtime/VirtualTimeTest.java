@@ -298,16 +298,18 @@ final class VirtualTimeTest {
   }
 
   private RaftHost host(NodeId id, SnapshotStore snapshots) {
-    return hosts.computeIfAbsent(
-        id,
-        self ->
-            RaftHost.builder(self)
-                .runtime(runtime)
-                .config(CONFIG)
-                .transport(network.transport(self))
-                .logStore(new MemoryLogStore())
-                .snapshotStore(snapshots)
-                .start());
+    RaftHost host =
+        hosts.computeIfAbsent(
+            id,
+            self ->
+                RaftHost.builder(self)
+                    .runtime(runtime)
+                    .config(CONFIG)
+                    .transport(network.transport(self))
+                    .logStore(new MemoryLogStore())
+                    .snapshotStore(snapshots)
+                    .start());
+    return id.equals(A) ? host.bootstrap(List.of(A)) : host;
   }
 
   private void commit(RaftNode<Integer> node, int commands) {

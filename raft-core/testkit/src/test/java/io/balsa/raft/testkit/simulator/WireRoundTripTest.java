@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
+import io.balsa.raft.model.HostIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +79,8 @@ final class WireRoundTripTest {
                 new Table() {
                   @Override
                   public byte[] encode(GroupMessage sent) {
-                    return super.encode(new GroupMessage(sent.group(), withoutCommit(sent)));
+                    return super.encode(
+                        new GroupMessage(sent.group(), withoutCommit(sent), HostIdentity.NONE));
                   }
                 });
     assertThat(properties(options)).contains("WireRoundTrip");

@@ -53,6 +53,7 @@ final class StallTest {
                       .logStore(new MemoryLogStore())
                       .snapshotStore(new MemorySnapshotStore())
                       .start()
+                      .bootstrap(IDS)
                       .openGroup(GroupId.DEFAULT, this, Membership.ofVoters(IDS))));
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.transport.netty.wire.proto.WireBatch;
 import io.balsa.raft.transport.netty.wire.proto.WireGroupMessage;
 import java.io.IOException;
@@ -24,7 +25,11 @@ public final class MessageCodec {
 
   /** Converts the message to protobuf. The result shares the message's payloads. */
   public static WireGroupMessage encode(GroupMessage message) {
-    WireGroupMessage.Builder wire = WireGroupMessage.newBuilder().setGroup(message.group().value());
+    WireGroupMessage.Builder wire =
+        WireGroupMessage.newBuilder()
+            .setGroup(message.group().value())
+            .setCluster(message.sender().cluster())
+            .setDirectory(message.sender().directory());
     return message.message().accept(new MessageEncoder(wire)).build();
   }
 
@@ -59,7 +64,8 @@ public final class MessageCodec {
     List<GroupMessage> messages = new ArrayList<>(batch.getMessagesCount());
     for (WireGroupMessage wire : batch.getMessagesList()) {
       Message message = MessageDecoder.decode(wire);
-      messages.add(new GroupMessage(MessageDecoder.group(wire.getGroup()), message));
+      HostIdentity sender = new HostIdentity(wire.getCluster(), wire.getDirectory());
+      messages.add(new GroupMessage(MessageDecoder.group(wire.getGroup()), message, sender));
     }
     return messages;
   }

@@ -67,6 +67,7 @@ final class MessageDecoder {
       case INSTALL_SNAPSHOT_REQUEST -> installSnapshotRequest(wire.getInstallSnapshotRequest());
       case INSTALL_SNAPSHOT_RESPONSE -> installSnapshotResponse(wire.getInstallSnapshotResponse());
       case HOST_HEARTBEAT -> hostHeartbeat(wire.getHostHeartbeat());
+      case INTRODUCTION -> new Message.Introduction(PayloadBytes.fromWire(wire.getIntroduction()));
       case BODY_NOT_SET -> throw new WireFormatException("a message has an unknown type");
     };
   }

@@ -114,6 +114,11 @@ final class MessageEncoder implements Message.Visitor<WireGroupMessage.Builder> 
   }
 
   @Override
+  public WireGroupMessage.Builder onIntroduction(Message.Introduction m) {
+    return wire.setIntroduction(PayloadBytes.toWire(m.state()));
+  }
+
+  @Override
   public WireGroupMessage.Builder onTimeoutNow(Message.TimeoutNow m) {
     return wire.setTimeoutNow(WireTimeoutNow.newBuilder().setTerm(m.term()));
   }

@@ -10,6 +10,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.testkit.contract.RandomMessages;
 import io.balsa.raft.transport.netty.wire.proto.WireAppendRequest;
@@ -51,7 +52,8 @@ final class MessageCodecTest {
     Message proposal = new Message.ProposeRequest(2, 7, List.of(Bytes.utf8("x".repeat(5000))));
     List<GroupMessage> sent =
         List.of(
-            new GroupMessage(GroupId.of(1), proposal), new GroupMessage(GroupId.of(2), proposal));
+            new GroupMessage(GroupId.of(1), proposal, HostIdentity.NONE),
+            new GroupMessage(GroupId.of(2), proposal, HostIdentity.NONE));
     byte[] body = body(sent);
     List<GroupMessage> received = MessageCodec.decode(body);
     Arrays.fill(body, (byte) 0);
@@ -66,10 +68,16 @@ final class MessageCodecTest {
             new GroupMessage(
                 GroupId.of(1),
                 new Message.HeartbeatRequest(
-                    2, new EntryId(1, 3), 4, Optional.of(new EntryId(1, 2)), true, true)),
-            new GroupMessage(GroupId.of(1), new Message.HeartbeatResponse(2, 4, true)),
-            new GroupMessage(GroupId.of(1), new Message.AppendRejected(2, 9, EntryId.ZERO, 7)),
-            new GroupMessage(GroupId.HOST, new Message.HostHeartbeat(Long.MAX_VALUE, true)));
+                    2, new EntryId(1, 3), 4, Optional.of(new EntryId(1, 2)), true, true),
+                HostIdentity.NONE),
+            new GroupMessage(
+                GroupId.of(1), new Message.HeartbeatResponse(2, 4, true), HostIdentity.NONE),
+            new GroupMessage(
+                GroupId.of(1),
+                new Message.AppendRejected(2, 9, EntryId.ZERO, 7),
+                HostIdentity.NONE),
+            new GroupMessage(
+                GroupId.HOST, new Message.HostHeartbeat(Long.MAX_VALUE, true), HostIdentity.NONE));
     assertThat(MessageCodec.decode(body(sent))).isEqualTo(sent);
   }
 
@@ -77,7 +85,9 @@ final class MessageCodecTest {
   @EnumSource(RejectReason.class)
   void rejectReasonSurvivesRoundTrip(RejectReason reason) throws WireFormatException {
     List<GroupMessage> sent =
-        List.of(new GroupMessage(GroupId.of(1), new Message.ProposeRejected(2, -1, 1, reason)));
+        List.of(
+            new GroupMessage(
+                GroupId.of(1), new Message.ProposeRejected(2, -1, 1, reason), HostIdentity.NONE));
     assertThat(MessageCodec.decode(body(sent))).isEqualTo(sent);
   }
 
@@ -93,7 +103,7 @@ final class MessageCodecTest {
   void payloadsShareTheFramesArray() throws WireFormatException {
     Bytes command = Bytes.utf8("find me in the frame");
     Message propose = new Message.ProposeRequest(1, 1, List.of(command));
-    byte[] body = body(List.of(new GroupMessage(GroupId.of(1), propose)));
+    byte[] body = body(List.of(new GroupMessage(GroupId.of(1), propose, HostIdentity.NONE)));
 
     GroupMessage decoded = MessageCodec.decode(body).get(0);
     Arrays.fill(body, (byte) '!');

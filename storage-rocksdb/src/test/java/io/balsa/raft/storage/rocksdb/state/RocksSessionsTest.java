@@ -37,7 +37,8 @@ final class RocksSessionsTest {
           .transport(new MemoryNetwork(runtime).transport(SELF))
           .logStore(new MemoryLogStore())
           .snapshotStore(new MemorySnapshotStore())
-          .start();
+          .start()
+          .bootstrap(List.of(SELF));
   private @TempDir Path dir;
 
   /** A command is a key. The end of a session deletes the key that equals its id. */

@@ -55,7 +55,8 @@ final class BalsaTrio implements Trio {
               .logStore(store(onRocks, data.resolve("log")))
               .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots")))
               .config(CONFIG)
-              .start();
+              .start()
+              .bootstrap(addresses.keySet());
       hosts.add(host);
       // Each host has the default memory of a process.
       RocksMemory memory = workload == Workload.GROUPS ? new RocksMemory(512 << 20) : null;

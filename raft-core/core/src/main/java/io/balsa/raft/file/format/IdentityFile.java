@@ -1,0 +1,60 @@
+package io.balsa.raft.file.format;
+
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/** The file {@code identity} in the directory of a log store: the bytes of the host, followed by their CRC-32C. */
+public final class IdentityFile {
+  private static final String NAME = "identity";
+  private static final int BYTES_MAX = 64 << 10;
+
+  private IdentityFile() {}
+
+  /** Implements {@link io.balsa.raft.spi.LogStore#readIdentity}. The caller must have locked the directory. */
+  public static Optional<Bytes> read(Disk disk, Path directory) {
+    Path path = directory.resolve(NAME);
+    ByteBuffer content = ByteBuffer.allocate(BYTES_MAX);
+    try {
+      if (!disk.exists(path)) {
+        return Optional.empty();
+      }
+      try (Disk.File file = disk.open(path, Disk.Access.READ)) {
+        file.readFully(content, 0);
+      }
+    } catch (IOException e) {
+      throw new StorageException("can't read " + path + ": " + e, e);
+    }
+    byte[] stored = Arrays.copyOf(content.array(), content.position());
+    byte[] identity = Arrays.copyOf(stored, Math.max(0, stored.length - Integer.BYTES));
+    if (identity.length == 0 || !Arrays.equals(stored, withChecksum(identity))) {
+      throw new DataCorruptionException(path + " is damaged at offset 0. Nothing was written");
+    }
+    return Optional.of(Bytes.wrap(identity));
+  }
+
+  /** Implements {@link io.balsa.raft.spi.LogStore#writeIdentity}. */
+  public static void write(Disk disk, Path directory, Bytes identity) {
+    try {
+      disk.replace(directory, NAME, withChecksum(identity.toByteArray()));
+    } catch (IOException e) {
+      throw new StorageException("can't write " + directory.resolve(NAME) + ": " + e, e);
+    }
+  }
+
+  private static byte[] withChecksum(byte[] identity) {
+    CRC32C crc = new CRC32C();
+    crc.update(identity);
+    return ByteBuffer.allocate(identity.length + Integer.BYTES)
+        .put(identity)
+        .putInt((int) crc.getValue())
+        .array();
+  }
+}

@@ -1,0 +1,28 @@
+package io.balsa.raft.model;
+
+/**
+ * The ids of a host's cluster and of its data directory. Both are random, and never change once they are set.
+ *
+ * @param cluster the id that the cluster received at its bootstrap; 0 while the directory belongs to no cluster
+ * @param directory the id that the directory received at its first use. A host that loses its disk gets a new one
+ */
+public record HostIdentity(long cluster, long directory) {
+  public static final HostIdentity NONE = new HostIdentity(0, 0);
+
+  /** Returns whether two cluster ids are known, and differ. */
+  public static boolean areForeign(long cluster, long other) {
+    return cluster != 0 && other != 0 && cluster != other;
+  }
+
+  /** Formats an id as logs and errors show it: as 16 hexadecimal digits. */
+  public static String format(long id) {
+    return "%016x".formatted(id);
+  }
+
+  @Override
+  public String toString() {
+    return "directory "
+        + format(directory)
+        + (cluster == 0 ? " of no cluster" : " of cluster " + format(cluster));
+  }
+}
