@@ -1,16 +1,15 @@
 /*
- * Witnesses, blank disks and the start by a majority, as docs/internals/divergence.md describes them.
+ * Witnesses and blank disks, as docs/internals/divergence.md describes them.
  * examples/bin/check-model sets the constants and runs SPIN. docs/internals/model.md lists the abstractions.
  *
  *   NODES, TERMS                the initial voters; the highest term
  *   LOSSES, CHANGES, COMMANDS   how many disks are lost, voters are demoted or promoted, and commands are proposed
- *   MAJORITY                    BootstrapQuorum.MAJORITY instead of ALL
  *   WITNESSES                   the set of witnesses
  *   LAG                         whether data voters can fall behind, so that witnesses take their place
- *   WITHOUT                     a rule or an assumption to remove
+ *   WITHOUT                     a rule to remove
  */
-mtype = { nothing, blank_guard, random_probe_term, leader_checks_learner, votes_by_lost_log,
-          waits_for_lost_log, witness_never_campaigns, witness_waits_for_data, few_in_term_zero };
+mtype = { nothing, blank_guard, leader_checks_learner, votes_by_lost_log,
+          waits_for_lost_log, witness_never_campaigns, witness_waits_for_data };
 #define WITH(rule) (WITHOUT != rule)
 
 /* Sets of up to five nodes. */
@@ -19,7 +18,6 @@ mtype = { nothing, blank_guard, random_probe_term, leader_checks_learner, votes_
 #define SIZE(set)        (IN(0, set) + IN(1, set) + IN(2, set) + IN(3, set) + IN(4, set))
 #define THOSE(p)         ((p(0) | p(1) << 1 | p(2) << 2 | p(3 % NODES) << 3 | p(4 % NODES) << 4) & ALL)
 #define MOST(set, among) (2 * SIZE((set) & among) > SIZE(among))
-#define MAY_START(set)   ((set) == ALL || MAJORITY && MOST(set, ALL))
 
 /* Entry ids compare like EntryId. By Log Matching, the id of its last entry determines a node's whole log. */
 #define ID(t, i)  ((t) * 16 + (i))
@@ -38,11 +36,10 @@ typedef Entry { byte self; byte voters = ALL; byte outgoing = ALL; byte since };
 typedef Term { Entry log[1 + TERMS + 2 * CHANGES + COMMANDS]; byte end, commit, learners, acked[NODES] };
 Term terms[TERMS + 1];
 
-/* A node is blank until it participates. "votes" is empty unless it is a candidate. */
-typedef Node { bit participates, voted, leads; byte term, last, lostThrough, votes, confirmed };
+/* The founders' directories participate at once, and a blank one after its admission. "votes" is empty unless it is a candidate. */
+typedef Node { bit participates = true; bit voted, leads; byte term, last, lostThrough, votes };
 Node nodes[NODES];
 
-byte preVoters; /* the nodes that have ever stored a vote in term 0, and so may have granted a pre-vote */
 byte losses, changes, commands;
 hidden byte i;
 
@@ -69,8 +66,6 @@ inline append() {
   ENTRY(me.last).self = me.last; mine.end = me.last; mine.acked[n] = me.last
 }
 
-#define CONFIRMED       (nodes[0].confirmed | nodes[1].confirmed | nodes[2].confirmed | nodes[3 % NODES].confirmed | nodes[4 % NODES].confirmed)
-#define IN_TERM_ZERO(k) (nodes[k].term == 0 || IN(k, CONFIRMED))
 #define ACKED(k)        (mine.acked[k] >= mine.acked[m])
 #define SETTLED(x)      (x.leads && terms[x.term].commit > 0 && INDEX(terms[x.term].commit) >= ENTRY(x.last).since)
 #define JOINT(x)        (ENTRY(x.last).voters != ENTRY(x.last).outgoing)
@@ -78,20 +73,13 @@ inline append() {
 /* The steps that the node n takes alone. */
 proctype Alone(byte n) {
   do
-  /* The disk is lost. The assumption: this doesn't put enough voters back into term 0 to start a second group. */
-  :: d_step { me.participates && losses < LOSSES &&
-        (me.term == 0 || !MAY_START(THOSE(IN_TERM_ZERO) | 1 << n) || !WITH(few_in_term_zero)) ->
+  /* The disk is lost, or the node has missed the bootstrap. */
+  :: d_step { me.participates && losses < LOSSES ->
       printf("n%d loses its disk\n", n + 1);
-      losses++; enterTerm(0); me.last = 0; me.lostThrough = 0; me.participates = !WITH(blank_guard);
-      me.confirmed = (WITH(random_probe_term) -> 0 : ALL) }
-
-  /* BlankDiskGuard.isGroupNew */
-  :: d_step { !me.participates && MAY_START(me.confirmed | 1 << n) ->
-      printf("n%d concludes that the group is new\n", n + 1);
-      me.participates = true; me.confirmed = 0; preVoters = preVoters | 1 << n }
+      losses++; enterTerm(0); me.last = 0; me.lostThrough = 0; me.participates = !WITH(blank_guard) }
 
   /* CoreState.mayCampaign. A demoted voter may not know that its demotion is committed. */
-  :: d_step { me.participates && me.term < TERMS && (me.term > 0 || MAY_START(preVoters)) &&
+  :: d_step { me.participates && me.term < TERMS &&
         (IN(n, VOTERS(me.last)) || IN(n, AT(me.last, ENTRY(me.last).since - 1).outgoing)) &&
         (me.last >= me.lostThrough || !WITH(waits_for_lost_log)) &&
         (!IN(n, WITNESSES) || !WITH(witness_never_campaigns)) ->
@@ -123,16 +111,11 @@ proctype Alone(byte n) {
 /* The steps of the node n that involve the node m. */
 proctype Pair(byte n, m) {
   do
-  /* BlankDiskGuard.onPreVoteResponse */
-  :: d_step { !me.participates && n != m && peer.term == 0 ->
-      printf("n%d learns that n%d is in term 0\n", n + 1, m + 1);
-      me.confirmed = me.confirmed | 1 << m }
-
   /* BlankDiskGuard.onReadIndex: after a heartbeat, however old, that called n a learner, and a new ReadIndex round. */
   :: d_step { !me.participates && SETTLED(peer) && IN(n, terms[peer.term].learners) &&
         (!IN(n, VOTERS(peer.last)) || !WITH(leader_checks_learner)) && QUORUM(THOSE(CONFIRMS), peer.last) ->
       printf("n%d admits n%d\n", m + 1, n + 1);
-      enterTerm(peer.term); me.participates = true; me.confirmed = 0; me.voted = true; me.lostThrough = mine.commit }
+      enterTerm(peer.term); me.participates = true; me.voted = true; me.lostThrough = mine.commit }
 
   :: d_step { me.participates && peer.term > me.term ->
       printf("n%d learns of term %d\n", n + 1, peer.term);
@@ -149,7 +132,7 @@ proctype Pair(byte n, m) {
       printf("n%d commits index %d\n", n + 1, INDEX(mine.acked[m]));
       mine.commit = mine.acked[m] }
 
-  /* An operator, or MembershipChanger.demoteBlankVoter and promoteReadyLearners. */
+  /* An operator, or MembershipChanger.demoteLostVoter and promoteReadyLearners. */
   :: d_step { SETTLED(me) && !JOINT(me) && n != m && changes < CHANGES && CHANGED && !MOST(WITNESSES, CHANGED) ->
       printf("n%d begins to demote or promote n%d\n", n + 1, m + 1);
       changes++; append(); ENTRY(me.last).voters = CHANGED; ENTRY(me.last).since = INDEX(me.last) }
