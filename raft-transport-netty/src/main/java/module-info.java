@@ -21,4 +21,7 @@ module io.balsa.raft.transport.netty {
 
   exports io.balsa.raft.transport.netty;
   exports io.balsa.raft.transport.netty.tls;
+
+  provides io.balsa.raft.spi.Transport.Network with
+      io.balsa.raft.transport.netty.NettyNetwork;
 }

@@ -11,6 +11,8 @@ module io.balsa.raft {
   requires static com.google.errorprone.annotations;
   requires static org.jspecify;
 
+  uses io.balsa.raft.spi.Transport.Network;
+
   exports io.balsa.raft;
   exports io.balsa.raft.failpoint;
   exports io.balsa.raft.file;

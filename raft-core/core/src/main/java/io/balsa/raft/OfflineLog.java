@@ -15,7 +15,6 @@ import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -88,7 +87,7 @@ public final class OfflineLog {
       NodeId self,
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
-    Consumer<PersistBatch> writer = batch -> log.persist(List.of(batch));
-    return StoredGroups.makeOnlyVoter(log, writer, snapshots, group, self, lastApplied, data);
+    
+    return StoredGroups.makeOnlyVoter(log, snapshots, group, self, lastApplied, data);
   }
 }

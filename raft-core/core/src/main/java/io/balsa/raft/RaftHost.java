@@ -1,4 +1,5 @@
 package io.balsa.raft;
+import java.util.function.BiConsumer;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
@@ -6,7 +7,6 @@ import io.balsa.raft.driver.HostDriver;
 import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
 import io.balsa.raft.model.Cluster;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
@@ -21,7 +21,6 @@ import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.util.Collection;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -157,12 +156,13 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Like {@link OfflineLog#makeOnlyVoter}, for a closed group while the other groups continue. Blocks.
+   * Lends the stores to a task that recovers or restores a closed group with {@link OfflineLog}, while the other groups continue.
+   * Blocks. The task must use only this group, and must not close the stores.
    *
    * @throws IllegalArgumentException if the group is open
    */
-  public void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
-    driver.makeOnlyVoter(group, lastApplied);
+  public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
+    driver.useStores(group, task);
   }
 
   /** See {@link RaftNode#runtime}. */

@@ -1,4 +1,5 @@
 package io.balsa.raft.archive;
+import java.util.function.LongFunction;
 
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.ObjectCodec.Manifest;
@@ -193,9 +194,12 @@ public final class TimelineReader {
       String newTimeline,
       LogStore log,
       SnapshotStore snapshots,
-      GroupId group,
-      Membership members)
-      throws IOException {
+      GroupId group, Membership members) throws IOException {
+    return restoreNode(machine, limit, newTimeline, log, snapshots, group, index -> members);
+  }
+
+  /** Like the other {@code restoreNode}, for members whose data depends on the index of the last restored entry. */
+  public LogPoint restoreNode(StateMachine<?> machine, LogPoint limit, String newTimeline, LogStore log, SnapshotStore snapshots, GroupId group, LongFunction<Membership> members) throws IOException {
     if (!log.open(group).isEmpty()
         || (machine instanceof DurableStateMachine<?> old && old.lastApplied().index() > 0)) {
       throw new IOException(
@@ -205,7 +209,7 @@ public final class TimelineReader {
     Position last = restoreSnapshot(machine, limit).replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());
     SnapshotMeta meta =
-        new SnapshotMeta(id, new MembershipEntry(id, members), last.point().timeMillis());
+        new SnapshotMeta(id, new MembershipEntry(id, members.apply(id.index())), last.point().timeMillis());
     // A durable state that records only commands can end before the last entry.
     if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
       try (Snapshot state = machine.capture();

@@ -1,9 +1,9 @@
 package io.balsa.raft.driver;
+import java.util.function.BiConsumer;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.ProposeRejected;
 import io.balsa.raft.message.Message.ProposeRequest;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
@@ -221,11 +221,14 @@ public final class HostDriver implements AutoCloseable {
     log.info("{}: deleted its replica of {}", context.self(), group);
   }
 
-  /** See {@link io.balsa.raft.RaftHost#makeOnlyVoter}. */
-  public void makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
-    checkNotOwnThread();
-    var unused = whileClosed(group, () -> storedGroups.makeOnlyVoter(group, lastApplied));
-  }
+  /** See {@link io.balsa.raft.RaftHost#useStores}. */
+public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
+checkNotOwnThread();
+var unused = whileClosed(group, () -> {
+task.accept(storedGroups.logOfClosedGroup(), context.snapshotStore());
+return true;
+});
+}
 
   /** Uses the stores for a group that isn't open. A stopping host waits for the call before it closes them. */
   private <T> T whileClosed(GroupId group, Supplier<T> call) {

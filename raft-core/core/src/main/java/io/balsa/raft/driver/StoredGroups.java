@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -87,21 +86,14 @@ public final class StoredGroups {
     }
   }
 
-  MembershipEntry makeOnlyVoter(GroupId group, Optional<EntryId> lastApplied) {
-    return makeOnlyVoter(
-        host.logStore(),
-        batch -> driver.await(host.writer().write(batch)),
-        host.snapshotStore(),
-        group,
-        host.self(),
-        lastApplied,
-        Membership::data);
+  /** Returns the log store for a closed group. Its writes go through the host's writer, and block until they are durable. */
+  LogStore logOfClosedGroup() {
+    return new ClosedGroupLog(host.logStore(), batch -> driver.await(host.writer().write(batch)));
   }
 
-  /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. The writer blocks until its batch is durable. */
+  /** See {@link io.balsa.raft.OfflineLog#makeOnlyVoter}. */
   public static MembershipEntry makeOnlyVoter(
       LogStore log,
-      Consumer<PersistBatch> writer,
       SnapshotStore snapshots,
       GroupId group,
       NodeId self,
@@ -120,7 +112,7 @@ public final class StoredGroups {
       throw new StorageException(
           group + ": a witness has no data. Recover another member. Nothing was written");
     }
-    recovery.write().ifPresent(writer);
+    recovery.write().map(List::of).ifPresent(log::persist);
     long term = Epochs.firstTermAfter(Epochs.of(recovered.hardState().term()), self.value());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
@@ -131,13 +123,7 @@ public final class StoredGroups {
             .withEndpoints(old.endpoints())
             .withVersions(versions)
             .withData(data.apply(old));
-    writer.accept(
-        new PersistBatch(
-            group,
-            1,
-            Optional.of(new HardState(term, Optional.of(self))),
-            Optional.empty(),
-            List.of(Entry.membership(id, soleVoter).withTime(timeMillis))));
+    log.persist(List.of(new PersistBatch(group, 1, Optional.of(new HardState(term, Optional.of(self))), Optional.empty(), List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
     return new MembershipEntry(id, soleVoter);
   }
 }

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Thread-safe. Messages are lost only on a broken link or if the receiver's queue is full. Messages from one host to
  * another stay in order.
  */
-public final class MemoryNetwork {
+public final class MemoryNetwork implements Transport.Network {
   /** The maximum number of bytes queued per receiver. Further messages are dropped. */
   static final long INBOX_BYTES_MAX = 256L << 20;
 
@@ -46,7 +46,14 @@ public final class MemoryNetwork {
     return new MemoryTransport(this, self, runtime);
   }
 
-  /** Returns a dialer for clients. A host's endpoint is its node id. Broken links don't affect clients. */
+  /** A host's endpoint must be its node id. */
+@Override
+public Transport transport(NodeId self, String endpoint) {
+return transport(self);
+}
+
+/** Returns a dialer for clients. A host's endpoint is its node id. Broken links don't affect clients. */
+@Override
   public Transport.Dialer dialer() {
     RaftRuntime.Lane lane = runtime.lane("balsa-memory-dialer");
     return (endpoint, request, timeout) -> {

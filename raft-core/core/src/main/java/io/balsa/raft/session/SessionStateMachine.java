@@ -45,6 +45,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
   SessionTable table = new SessionTable();
+Runnable changeListener = () -> {};
 
   /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
   public SessionStateMachine(StateMachine<R> stateMachine, ResultCodec<R> codec) {
@@ -85,7 +86,12 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
     return new SessionCommand.Close(new SessionCommand.Header(session, 0, 0)).encode();
   }
 
-  /** Returns the wrapped state machine, for queries. */
+  /** Sets a task that runs on the apply thread after each batch of entries and each restore. Call it before the node starts. */
+public void afterChange(Runnable task) {
+changeListener = task;
+}
+
+/** Returns the wrapped state machine, for queries. */
   public StateMachine<R> inner() {
     return stateMachine;
   }
@@ -129,11 +135,13 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
     applyBatch(commands, through, results::add, results::progress);
+changeListener.run();
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
     applyBatch(commands, through, results::add, () -> {});
+changeListener.run();
     return results;
   }
 
@@ -172,6 +180,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     table = SessionTable.readFrom(snapshot);
     stateMachine.restore(meta, snapshot);
+changeListener.run();
   }
 
   @Override
@@ -231,7 +240,19 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
    * results must have equal encodings on all nodes. An exception stops the node.
    */
   public interface ResultCodec<R> {
-    ResultCodec<Long> LONG =
+    ResultCodec<Bytes> BYTES = new ResultCodec<>() {
+@Override
+public Bytes encode(Bytes result) {
+return result;
+}
+
+@Override
+public Bytes decode(Bytes bytes) {
+return bytes;
+}
+};
+
+ResultCodec<Long> LONG =
         new ResultCodec<>() {
           @Override
           public Bytes encode(Long result) {

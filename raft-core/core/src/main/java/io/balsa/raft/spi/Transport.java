@@ -1,4 +1,5 @@
 package io.balsa.raft.spi;
+import java.util.ServiceLoader;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
@@ -95,6 +96,26 @@ public interface Transport extends AutoCloseable {
   /** Stops listening and closes all connections. {@link Inbound} isn't called after this method returns. */
   @Override
   void close();
+
+  /** Creates both sides of one kind of transport, for a server and its clients. */
+  interface Network {
+    /**
+     * Returns the network that the class path provides as a service: plain TCP, with {@code balsa-transport-netty}.
+     *
+     * @throws InvalidConfigException if there is none
+     */
+    static Network byDefault() {
+      return ServiceLoader.load(Network.class, Network.class.getClassLoader())
+          .findFirst()
+          .orElseThrow(() -> new InvalidConfigException("add the dependency balsa-transport-netty, or set a network"));
+    }
+
+    /** Returns a new transport for a host that others reach at this endpoint. It learns its peers by {@link #setEndpoint}. */
+    Transport transport(NodeId self, String endpoint);
+
+    /** Returns a new dialer. */
+    Dialer dialer();
+  }
 
   /** Answers the requests of clients, which aren't members and can't send Raft's messages. */
   @FunctionalInterface

@@ -1,4 +1,5 @@
 package io.balsa.raft.testkit.application;
+import io.balsa.raft.OfflineLog;
 
 import static io.balsa.raft.testkit.application.TestHost.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -106,7 +107,7 @@ final class CommandVersionTest {
     runtime.join(node.removeMember(c.id));
     runtime.advance(PAUSE);
 
-    c.restart().host.makeOnlyVoter(GROUP, Optional.empty());
+    c.restart().host.useStores(GROUP, (log, snapshots) -> OfflineLog.makeOnlyVoter(log, snapshots, GROUP, c.id, Optional.empty(), Membership::data));
     assertThatThrownBy(() -> c.open(0, all)).hasMessageContaining("Upgrade this node");
   }
 
