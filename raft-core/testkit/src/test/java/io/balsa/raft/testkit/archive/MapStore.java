@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** An object store in memory, whose calls a test can intercept. */
-final class MapStore implements ObjectStore {
+public final class MapStore implements ObjectStore {
   private static final int PAGE_NAMES = 5;
 
   final NavigableMap<String, Bytes> objects = new TreeMap<>();

@@ -1,0 +1,243 @@
+package io.balsa.raft.server;
+import io.balsa.raft.model.Bytes;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import io.balsa.raft.model.HostIdentity;
+import java.util.List;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.NodeStatus;
+import java.util.OptionalLong;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.Set;
+
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+
+/** Executes the requests of {@link RaftAdmin} on a host. Thread-safe; no method blocks. */
+final class AdminService {
+  private static final int REPLICAS_MAX = 9;
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final Archives archives;
+  private final RaftRuntime.Lane lane;
+  private final RaftRuntime.Lane timers;
+
+  /** @param lane the lane of the {@link HostAgent} */
+  AdminService(ServerContext server, Replicas replicas, Archives archives, RaftRuntime.Lane lane, RaftRuntime.Lane timers) {
+    this.server = server;
+    this.replicas = replicas;
+    this.archives = archives;
+    this.lane = lane;
+    this.timers = timers;
+  }
+
+  /**
+   * Returns a {@link HostReport} for a report. For other requests, returns no bytes if they are done, and otherwise the reason to
+   * repeat them. The future fails if a request is refused.
+   */
+  CompletableFuture<Bytes> execute(Bytes encoded, boolean isAdministrator) {
+    AdminRequest request = Protobuf.decode(AdminRequest.parser(), encoded);
+    if (!request.hasReport() && !isAdministrator) {
+      throw new IllegalStateException(server.name() + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
+    }
+    return switch (request.getRequestCase()) {
+      case REPORT -> report();
+      case BOOTSTRAP -> bootstrap();
+      case ADD_HOST -> change((metadata, change) -> addHost(metadata, change, request.getAddHost()));
+      case REMOVE_HOST -> change((metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
+      case SET_REPLICAS -> change((metadata, change) -> setReplicas(change, request.getSetReplicas()));
+      case CREATE_GROUP -> change((metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
+      case DELETE_GROUP -> change((metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
+      case UNDELETE_GROUP -> change((metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
+      case DECLARE_LOST -> change((metadata, change) -> declareLost(metadata, change, request.getDeclareLost().getNamesList()));
+      case RECOVER -> onReplica(request.getRecover(), replica -> replicas.recover(replica.getGroup(), replica.getEpoch()));
+      case DISCARD -> onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+      case REQUEST_NOT_SET -> throw new IllegalArgumentException("this host is too old for the request; upgrade it");
+    };
+  }
+
+  private CompletableFuture<Bytes> report() {
+    CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
+    timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
+    var reports = replicas.open.values().stream().map(replica -> replica.report(tooLate)).toList();
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              HostIdentity identity = server.host().identity();
+              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setMetadata(server.metadata().state().toSnapshot());
+              report.addAllConfiguredGroups(server.settings().machines.keySet());
+server.settings().wantedHosts.keySet().forEach(host -> report.addWantedHosts(host.value()));
+reports.forEach(replica -> report.addReplicas(replica.join()));
+              replicas.failures.forEach((group, failure) -> report.addReplicasBuilder().setGroup(group).setFailure(failure));
+              return Protobuf.encode(report);
+            });
+  }
+
+  private CompletableFuture<Bytes> bootstrap() {
+    RaftServer.Builder settings = server.settings();
+    Set<NodeId> first = (settings.wantedHosts.isEmpty() ? settings.seeds : settings.wantedHosts).keySet();
+    if (server.host().identity().cluster() != 0) {
+      return CompletableFuture.completedFuture(Bytes.EMPTY);
+    } else if (!first.contains(settings.self)) {
+      return CompletableFuture.completedFuture(Bytes.utf8("it isn't one of the first hosts " + first));
+    }
+    CompletableFuture<Bytes> result = server.host().bootstrap(first).cluster().thenApply(cluster -> Bytes.EMPTY);
+    timers.schedule(server.electionTimeouts(2), () -> result.complete(Bytes.utf8("the bootstrap waits until all of " + first + " run and reach each other")));
+    return result;
+  }
+
+  /** Adds records to a change, or returns the reason to try again later. */
+  private interface Decision {
+    String decide(Metadata metadata, MetadataChange.Builder change);
+  }
+
+  /** Decides on the current metadata, and commits the change unless the metadata has changed meanwhile. */
+  private CompletableFuture<Bytes> change(Decision decision) {
+    RaftNode<Boolean> node = replicas.metadataNode().orElse(null);
+    if (node == null) {
+      return CompletableFuture.completedFuture(Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
+    }
+    return node.readBarrier()
+        .thenComposeAsync(
+            index -> {
+              Metadata metadata = server.metadata().state();
+              MetadataChange.Builder change = metadata.change();
+              String obstacle = metadata.version() == 0 ? "the cluster is starting" : decision.decide(metadata, change);
+              return Metadata.isEmpty(change)
+                  ? CompletableFuture.completedFuture(obstacle)
+                  : node.propose(Protobuf.encode(change))
+                      .thenApply(outcome -> outcome instanceof Outcome.Committed<Boolean> done && done.result() ? "" : "the metadata group hasn't confirmed the change");
+            },
+            lane)
+        .thenApply(Bytes::utf8);
+  }
+
+  private String addHost(Metadata metadata, MetadataChange.Builder change, HostRecord host) {
+    requireFreeHosts();
+    server.settings().transport().checkEndpoint(host.getEndpoint());
+    HostRecord old = metadata.host(NodeId.of(host.getName()).value());
+    for (HostRecord other : metadata.hosts().values()) {
+      if (other.getEndpoint().equals(host.getEndpoint()) && !other.getName().equals(host.getName()) && !other.getLeaving()) {
+        throw new IllegalArgumentException(other.getName() + " already has the endpoint " + host.getEndpoint() + ". Move or remove it first");
+      }
+    }
+    change.addHosts(old.toBuilder().setEndpoint(host.getEndpoint()).setLeaving(false));
+    return "";
+  }
+
+  private String removeHost(Metadata metadata, MetadataChange.Builder change, String name) {
+    requireFreeHosts();
+    if (metadata.host(name).getLeaving()) {
+      return "";
+    }
+    change.addHosts(metadata.host(name).toBuilder().setLeaving(true));
+    Metadata after = metadata.with(change.build(), 0);
+    Placement placement = new Placement(after, host -> true);
+    if (after.live().stream().anyMatch(group -> placement.repaired(group).contains(name))) {
+      throw new IllegalStateException("no host can take the replicas of " + name + ". Add one, and wait until it has joined, or lower the number of replicas");
+    }
+    return "";
+  }
+
+  private void requireFreeHosts() {
+    if (!server.settings().wantedHosts.isEmpty()) {
+      throw new IllegalStateException("the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
+    }
+  }
+
+  private static String setReplicas(MetadataChange.Builder change, int count) {
+    change.setReplicas(checkReplicas(count));
+    return "";
+  }
+
+  static int checkReplicas(int count) {
+    if (count < 1 || count > REPLICAS_MAX) {
+      throw new IllegalArgumentException("the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
+    }
+    return count;
+  }
+
+  private String createGroup(Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
+    String name = Metadata.checkName(request.getName());
+    boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
+    if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
+      return "";
+    } else if (exists) {
+      throw new IllegalStateException("the group " + name + " exists. Delete it before you restore it");
+    } else if (!server.settings().hasMachine(name)) {
+      return "it has no state machine for " + name + "; see RaftServer.Builder.group";
+    } else if (request.hasRestoreMillis()) {
+      var unused = archives.reader(name, request.getRestoreMillis());
+    } else {
+      archives.requireEmpty(name);
+    }
+    NewGroups groups = newGroups(metadata);
+    OptionalLong restoreMillis = request.hasRestoreMillis() ? OptionalLong.of(request.getRestoreMillis()) : OptionalLong.empty();
+    return groups.obstacle(name).orElseGet(() -> {
+      groups.create(name, request.getId(), restoreMillis).ifPresent(change::addGroups);
+      return "too few hosts have joined";
+    });
+  }
+
+  private NewGroups newGroups(Metadata metadata) {
+    NodeStatus status = replicas.metadataNode().orElseThrow().status();
+    return new NewGroups(metadata, Controller.epochOf(status), Controller.placement(metadata, status));
+  }
+
+  private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+    GroupRecord group = metadata.groups().get(id);
+    if (id == Metadata.GROUP) {
+      throw new IllegalArgumentException("the metadata group can't be deleted");
+    } else if (group != null && group.getState() == State.LIVE) {
+      change.addGroups(group.toBuilder().setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis()));
+    }
+    return "";
+  }
+
+  private String undeleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
+    GroupRecord group = metadata.groups().get(id);
+    if (group == null || group.getState() == State.PURGED) {
+      throw new IllegalStateException("the data of the group is gone. Restore it from an archive");
+    } else if (group.getState() == State.LIVE) {
+      return "";
+    } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
+      throw new IllegalStateException("another group has the name " + group.getName() + ". Delete it first");
+    }
+    return newGroups(metadata).obstacle(group.getName()).orElseGet(() -> {
+      // A move may have been under way, so any host that still has a replica opens it.
+      GroupRecord live = group.toBuilder().setState(State.LIVE).addAllHolders(metadata.hosts().keySet()).build();
+      change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
+      return "";
+    });
+  }
+
+  /** A host that runs after all registers again. */
+  private static String declareLost(Metadata metadata, MetadataChange.Builder change, List<String> names) {
+    names.stream().filter(metadata.hosts()::containsKey).forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
+    Controller.releaseDeletedGroups(metadata, names, change);
+    return "";
+  }
+
+  private CompletableFuture<Bytes> onReplica(AdminRequest.Replica replica, Consumer<AdminRequest.Replica> action) {
+    if (!replica.getHost().equals(server.name())) {
+      return CompletableFuture.completedFuture(Bytes.utf8("this host is " + server.name() + ", not " + replica.getHost()));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            action.accept(replica);
+            return Bytes.EMPTY;
+          } catch (IllegalStateException e) {
+            return Bytes.utf8(String.valueOf(e.getMessage()));
+          }
+        },
+        lane);
+  }
+}

@@ -1,0 +1,118 @@
+package io.balsa.raft.server;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.model.Bytes;
+import java.util.concurrent.ConcurrentHashMap;
+import io.balsa.raft.model.GroupId;
+import java.util.HashMap;
+import java.io.IOException;
+import java.time.Instant;
+import io.balsa.raft.archive.LogPoint;
+import io.balsa.raft.spi.LogStore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.balsa.raft.model.Membership;
+import java.util.Optional;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.SnapshotStore;
+import java.util.SortedMap;
+import io.balsa.raft.spi.StateMachine;
+import java.util.concurrent.TimeUnit;
+import io.balsa.raft.archive.TimelineReader;
+import java.util.TreeMap;
+import java.io.UncheckedIOException;
+
+import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+
+/** Connects the groups of a server with their archives, if it has any. Methods block while they read an archive. */
+final class Archives {
+  private static final Logger log = LoggerFactory.getLogger(Archives.class);
+  private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final ServerContext server;
+  private final Map<String, Archiver> archivers = new ConcurrentHashMap<>();
+
+  /** When the archive last prevented each new group. */
+  private final Map<String, Long> refusedAt = new HashMap<>();
+
+  Archives(ServerContext server) {
+    this.server = server;
+  }
+
+  private Optional<Archive> of(String group) {
+    return server.settings().archives.map(archives -> archives.apply(group));
+  }
+
+  /** Archives a replica while it leads, until it stops. */
+  void startArchiver(String name, RaftNode<?> node) {
+    of(name).ifPresent(archive -> {
+      Archiver archiver = Archiver.start(node, archive, server.settings().archiverConfig, () -> GroupTags.timeline(node.status().membership()), () -> Bytes.EMPTY);
+      archivers.put(name, archiver);
+      var unused = node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+    });
+  }
+
+  /** Returns the archivers of the running replicas. Thread-safe. */
+  SortedMap<String, Archiver> archivers() {
+    return new TreeMap<>(archivers);
+  }
+
+  /** Like {@link #requireEmpty}, but logs the problem, and repeats neither the check nor the warning for a minute. */
+  boolean allowsNewGroup(String name) {
+    long now = server.runtime().nanoTime();
+    refusedAt.values().removeIf(at -> now - at >= RECHECK_NANOS);
+    if (refusedAt.containsKey(name)) {
+      return false;
+    }
+    try {
+      requireEmpty(name);
+      return true;
+    } catch (IllegalStateException | UncheckedIOException e) {
+      log.warn("{}: not creating the group {}: {}", server.name(), name, e.getMessage());
+      refusedAt.put(name, now);
+      return false;
+    }
+  }
+
+  /** An empty group in place of an archived one would look like a loss of all data. */
+  void requireEmpty(String name) {
+    Optional<Archive> archive = of(name);
+    if (archive.isPresent() && !read(name, () -> archive.get().timelineIds()).isEmpty()) {
+      throw new IllegalStateException("the archive already contains " + name + ". Call RaftAdmin.restoreGroup, or use an empty archive");
+    }
+  }
+
+  /** Returns the timeline that contains this moment. */
+  TimelineReader reader(String name, long timeMillis) {
+    Archive archive = of(name).orElseThrow(() -> new IllegalStateException(server.name() + " has no archive; see RaftServer.Builder.archive"));
+    return read(name, () -> archive.readAt(timeMillis));
+  }
+
+  /** Fills the empty stores and state machine of a group's first voter. */
+  void restore(GroupRecord group, Membership first, StateMachine<?> machine, LogStore store, SnapshotStore snapshots) {
+    long millis = group.getRestoreMillis();
+    TimelineReader reader = reader(group.getName(), millis);
+    Timeline parent = read(group.getName(), reader::head).timeline();
+    LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
+    GroupTag tag = GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
+    LogPoint restored =
+        read(group.getName(), () -> reader.restoreNode(machine, moment, group.getTimeline(), store, snapshots, GroupId.of(group.getId()),
+            index -> first.withData(GroupTags.data(GroupTags.branch(tag, group.getTimeline(), index)))));
+    log.info("{}: restored {} to entry {} of {}", server.name(), group.getName(), restored.index(), Instant.ofEpochMilli(restored.timeMillis()));
+  }
+
+  private interface Read<T> {
+    T run() throws IOException;
+  }
+
+  private static <T> T read(String name, Read<T> read) {
+    try {
+      return read.run();
+    } catch (IOException e) {
+      throw new UncheckedIOException("the archive of " + name + ": " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.balsa.raft.server;
+import java.util.ArrayList;
+import java.util.stream.Collectors;
+import io.balsa.raft.model.HostIdentity;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The hosts and groups of a cluster. {@link #toString} formats them as tables.
+ *
+ * @param cluster the {@linkplain HostIdentity#cluster id of the cluster}; 0 if no host of a cluster has answered
+ * @param replicas the wanted number of voters in each group
+ * @param pending what keeps the cluster from being ready, in sentences for operators
+ */
+public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<Group> groups, List<String> pending) {
+  /** A host as the metadata records it, and whether it has answered. */
+  public record Host(String name, String endpoint, boolean answers, boolean isWitness, boolean isLeaving) {}
+
+  /**
+   * A group, which may be deleted while its data is still kept.
+   *
+   * @param places the hosts of its wanted voters, beginning with the preferred leader
+   * @param ready the hosts whose replicas have caught up
+   */
+  public record Group(String name, List<String> places, List<String> ready, Optional<String> leader, boolean isDeleted) {}
+
+  /** Returns whether all hosts have joined, and all groups have caught up at their places. */
+  public boolean isReady() {
+    return pending.isEmpty();
+  }
+
+  @Override
+  public String toString() {
+    List<List<String>> hostRows = new ArrayList<>(List.of(List.of("HOST", "ENDPOINT", "STATE")));
+    for (Host host : hosts) {
+      String state = (host.answers ? "up" : "silent") + (host.isWitness ? ", witness" : "") + (host.isLeaving ? ", leaving" : "");
+      hostRows.add(List.of(host.name, host.endpoint, state));
+    }
+    List<List<String>> groupRows = new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY")));
+    for (Group group : groups) {
+      groupRows.add(List.of(group.name, group.isDeleted ? "(deleted)" : group.leader.orElse("-"), String.join(",", group.places), String.join(",", group.ready)));
+    }
+    String summary = "cluster %s, %d replicas: %s".formatted(HostIdentity.format(cluster), replicas, isReady() ? "ready" : "not ready");
+    return String.join("\n\n", Stream.concat(Stream.of(summary), pending.stream()).collect(Collectors.joining("\n- ")), table(hostRows), table(groupRows));
+  }
+
+  private static String table(List<List<String>> rows) {
+    String format =
+        IntStream.range(0, rows.get(0).size())
+            .mapToObj(column -> "%-" + rows.stream().mapToInt(row -> row.get(column).length()).max().orElseThrow() + "s")
+            .collect(Collectors.joining("  "));
+    return rows.stream().map(row -> format.formatted(row.toArray()).stripTrailing()).collect(Collectors.joining("\n"));
+  }
+}

@@ -1,0 +1,152 @@
+package io.balsa.raft.server;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.stream.Collectors;
+import java.time.Duration;
+import io.balsa.raft.model.EntryId;
+import java.util.HashMap;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.NodeStatus;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+
+/**
+ * The work of the metadata group's leader: records the first hosts and the configured groups, decides the places of all groups,
+ * and removes what is no longer needed. Runs on the lane of the {@link HostAgent}.
+ */
+final class Controller {
+  private static final Logger log = LoggerFactory.getLogger(Controller.class);
+
+  private final ServerContext server;
+  private final Archives archives;
+
+  /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
+  private final Map<Long, Long> deletionSeenAt = new HashMap<>();
+
+  Controller(ServerContext server, Archives archives) {
+    this.server = server;
+    this.archives = archives;
+  }
+
+  /** Returns the next change, which is empty if nothing is left to do. */
+  MetadataChange.Builder nextChange(Metadata metadata, NodeStatus leader) {
+    MetadataChange.Builder change = metadata.change();
+    Placement placement = placement(metadata, leader);
+    List<Runnable> steps =
+        List.of(
+            () -> recordFirstHosts(metadata, leader, change),
+            () -> followWantedHosts(metadata, change),
+            () -> repairPlaces(metadata, placement, change),
+            () -> createGroups(metadata, new NewGroups(metadata, epochOf(leader), placement), change),
+            () -> removeDrainedHosts(metadata, change),
+            () -> purgeGroups(metadata, change),
+            () -> balance(metadata, placement, change));
+    for (int i = 0; i < steps.size() && Metadata.isEmpty(change); i++) {
+      steps.get(i).run();
+    }
+    return change;
+  }
+
+  static long epochOf(NodeStatus status) {
+    return new EntryId(status.term(), 0).epoch();
+  }
+
+  /** A host is responsive if it has stored the metadata up to the last few entries. Only the leader knows. */
+  static Placement placement(Metadata metadata, NodeStatus status) {
+    return new Placement(metadata, host -> status.matchIndex().getOrDefault(NodeId.of(host), Long.MAX_VALUE) >= status.commitIndex() - 1);
+  }
+
+  private void recordFirstHosts(Metadata metadata, NodeStatus leader, MetadataChange.Builder change) {
+    if (metadata.version() > 0) {
+      return;
+    }
+    List<String> voters = leader.membership().voters().stream().map(NodeId::value).toList();
+    leader.membership().endpoints().forEach((id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));
+    change.setReplicas(server.settings().replicas)
+        .addGroups(Placement.withPlaces(GroupRecord.newBuilder().setId(Metadata.GROUP).setName(Metadata.NAME).build(), voters));
+  }
+
+  private void followWantedHosts(Metadata metadata, MetadataChange.Builder change) {
+    SortedMap<NodeId, String> wanted = server.settings().wantedHosts;
+    wanted.forEach(
+        (id, endpoint) -> {
+          HostRecord host = metadata.host(id.value());
+          if (host.getLeaving() || !host.getEndpoint().equals(endpoint)) {
+            change.addHosts(host.toBuilder().setLeaving(false).setEndpoint(endpoint));
+          }
+        });
+    for (HostRecord host : metadata.hosts().values()) {
+      if (!wanted.isEmpty() && !host.getLeaving() && !wanted.containsKey(NodeId.of(host.getName()))) {
+        change.addHosts(host.toBuilder().setLeaving(true));
+      }
+    }
+  }
+
+  private static void repairPlaces(Metadata metadata, Placement placement, MetadataChange.Builder change) {
+    for (GroupRecord group : metadata.live()) {
+      List<String> places = placement.repaired(group);
+      if (!places.equals(group.getPlacesList())) {
+        change.addGroups(Placement.withPlaces(group, places));
+      }
+    }
+  }
+
+  private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
+    Set<String> recorded = metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
+    for (String name : server.settings().machines.keySet()) {
+      if (!recorded.contains(name) && groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
+        groups.create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty()).ifPresent(change::addGroups);
+      }
+    }
+  }
+
+  private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
+    for (HostRecord host : metadata.hosts().values()) {
+      if (host.getLeaving() && metadata.live().stream().noneMatch(group -> group.getHoldersList().contains(host.getName()))) {
+        change.addRemovedHosts(host.getName());
+      }
+    }
+    releaseDeletedGroups(metadata, change.getRemovedHostsList(), change);
+  }
+
+  /** Records that these hosts run no replicas of deleted groups. */
+  static void releaseDeletedGroups(Metadata metadata, Collection<String> hosts, MetadataChange.Builder change) {
+    for (GroupRecord group : metadata.groups().values()) {
+      List<String> holders = new ArrayList<>(group.getHoldersList());
+      if (group.getState() != State.LIVE && holders.removeAll(hosts)) {
+        change.addGroups(group.toBuilder().clearHolders().addAllHolders(holders));
+      }
+    }
+  }
+
+  private void purgeGroups(Metadata metadata, MetadataChange.Builder change) {
+    List<GroupRecord> deleted = metadata.groups().values().stream().filter(group -> group.getState() == State.DELETED).toList();
+    deletionSeenAt.keySet().retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
+    long now = server.runtime().nanoTime();
+    Duration retention = server.settings().retention;
+    for (GroupRecord group : deleted) {
+      long seenFor = now - deletionSeenAt.computeIfAbsent(group.getId(), id -> now);
+      if (seenFor >= retention.toNanos() / 24 && server.runtime().currentTimeMillis() - group.getDeletedMillis() >= retention.toMillis()) {
+        log.info("{}: deleting the data of the group {} for good", server.name(), group.getName());
+        change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
+      }
+    }
+  }
+
+  /** Moves one replica at a time, and only while all groups are at their places. */
+  private static void balance(Metadata metadata, Placement placement, MetadataChange.Builder change) {
+    if (metadata.live().stream().allMatch(Metadata::isSettled)) {
+      placement.nextBalancingStep().ifPresent(change::addGroups);
+    }
+  }
+}

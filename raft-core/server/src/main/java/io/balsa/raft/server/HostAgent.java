@@ -1,0 +1,194 @@
+package io.balsa.raft.server;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CompletableFuture;
+import java.util.HashMap;
+import io.balsa.raft.model.InvalidConfigException;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.NodeStoppedException;
+import org.jspecify.annotations.Nullable;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.model.StorageException;
+
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+
+/**
+ * Makes this host follow the metadata: opens and deletes its replicas, moves the groups that it leads, and reports what it has
+ * done. It keeps no plan, so a restart continues whatever was interrupted. Runs on one lane, which may block.
+ */
+final class HostAgent {
+  private static final Logger log = LoggerFactory.getLogger(HostAgent.class);
+
+  private final ServerContext server;
+  private final Replicas replicas;
+  private final Controller controller;
+  private final RaftRuntime.Lane lane;
+  private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+  /** The pending change of each group's membership, and of the metadata. */
+  private final Map<Long, CompletableFuture<?>> moves = new HashMap<>();
+
+  private CompletableFuture<?> proposal = CompletableFuture.completedFuture(null);
+
+  /** The last read barrier of the metadata, and its node. A replayed log shows states that are long past. */
+  private CompletableFuture<?> barrier = CompletableFuture.completedFuture(null);
+
+  private @Nullable RaftNode<Boolean> barrierNode;
+  private String lastProblem = "";
+
+  HostAgent(ServerContext server, Replicas replicas, Controller controller, RaftRuntime.Lane lane) {
+    this.server = server;
+    this.replicas = replicas;
+    this.controller = controller;
+    this.lane = lane;
+  }
+
+  /** Runs a round soon. Thread-safe. */
+  void wake() {
+    if (!isScheduled.getAndSet(true)) {
+      lane.execute(this::run);
+    }
+  }
+
+  private void run() {
+    isScheduled.set(false);
+    try {
+      replicas.metadataNode().filter(this::hasCaughtUp).ifPresent(this::reconcile);
+      lastProblem = "";
+    } catch (NodeStoppedException e) {
+      log.debug("{}: the host has stopped", server.name(), e);
+    } catch (StorageException | InvalidConfigException e) {
+      if (!lastProblem.equals(e.toString())) {
+        log.error("{}: can't follow the metadata; retrying", server.name(), e);
+      }
+      lastProblem = e.toString();
+    }
+  }
+
+  private boolean hasCaughtUp(RaftNode<Boolean> node) {
+    if (barrierNode != node || barrier.isCompletedExceptionally()) {
+      barrierNode = node;
+      barrier = node.readBarrier();
+      var unused = barrier.thenRun(this::wake);
+      return false;
+    }
+    return barrier.isDone() && !barrier.isCompletedExceptionally();
+  }
+
+  private void reconcile(RaftNode<Boolean> node) {
+    Metadata metadata = server.metadata().state();
+    MetadataChange.Builder change = metadata.change();
+    moves.values().removeIf(CompletableFuture::isDone);
+    for (GroupRecord group : metadata.groups().values()) {
+      if (group.getId() != Metadata.GROUP) {
+        follow(group);
+      }
+      Replica replica = replicas.open.get(group.getId());
+      if (replica != null && replica.isRunning() && group.getState() == State.LIVE) {
+        lead(metadata, group, replica, change);
+      }
+    }
+    if (!proposal.isDone()) {
+      return;
+    }
+    Controller.releaseDeletedGroups(metadata, List.of(server.name()), change);
+    NodeStatus status = node.status();
+    if (Metadata.isEmpty(change) && status.isLeader()) {
+      change = controller.nextChange(metadata, status);
+    }
+    register(metadata, status, change);
+    if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
+      proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
+    }
+  }
+
+  private void wakeIfCommitted(Outcome<?> outcome) {
+    if (outcome instanceof Outcome.Committed) {
+      wake();
+    }
+  }
+
+  /** Opens, stops or deletes this host's replica of a group. */
+  private void follow(GroupRecord group) {
+    long id = group.getId();
+    boolean isStored = replicas.files.running.containsKey(id) || replicas.files.deleted.containsKey(id);
+    Replica replica = replicas.open.get(id);
+    if (group.getState() == State.DELETED && isStored) {
+      replicas.close(id);
+      replicas.files.markDeleted(id, group.getName());
+    } else if (group.getState() == State.PURGED && isStored) {
+      replicas.delete(id);
+    } else if (group.getState() == State.LIVE) {
+      if (replica != null && replica.isSupersededBy(group)) {
+        log.warn("{}: deleting its replica of {}, because the group was recovered without it", server.name(), group.getName());
+        replicas.delete(id);
+      }
+      if (group.getHoldersList().contains(server.name())) {
+        replicas.ensureOpen(group);
+      } else if (isStored && Metadata.isSettled(group)) {
+        replicas.deleteIfNotAfter(group);
+      }
+    }
+  }
+
+  /** Takes the next step of a move, if this host leads the group. */
+  private void lead(Metadata metadata, GroupRecord group, Replica replica, MetadataChange.Builder change) {
+    NodeStatus status = replica.status();
+    if (!status.isLeader()) {
+      return;
+    }
+    GroupMove move = new GroupMove(metadata, group, status);
+    GroupRecord report = move.report();
+    if (!report.equals(group)) {
+      change.addGroups(report);
+    } else if (!moves.containsKey(group.getId())) {
+      move.nextChange().ifPresent(next -> moves.put(group.getId(), replica.node().orElseThrow().changeMembership(next).thenAccept(this::wakeIfCommitted)));
+    }
+  }
+
+  /** Records this host's directory, and the groups on it that a recovery of the metadata has forgotten. */
+  private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
+    HostRecord old = metadata.hosts().get(server.name());
+    if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
+      return;
+    }
+    boolean isWitness = server.settings().isWitness;
+    if (old.hasWitness() && old.getWitness() != isWitness) {
+      throw new InvalidConfigException(
+          "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
+    }
+    HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).build();
+    if (own.equals(old)) {
+      return;
+    }
+    change.addHosts(own);
+    replicas.files.running.forEach(
+        (id, name) -> {
+          Replica replica = replicas.open.get(id);
+          if (!metadata.groups().containsKey(id) && replica != null && !replica.status().membership().voters().isEmpty()) {
+            change.addGroups(forgotten(metadata, name, replica));
+          }
+        });
+  }
+
+  /** If the name has another group by now, the forgotten one counts as deleted. */
+  private GroupRecord forgotten(Metadata metadata, String name, Replica replica) {
+    Membership members = replica.status().membership();
+    boolean isTaken = metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
+    log.warn("{}: the metadata has lost the group {} (g{}); recording it again{}", server.name(), name, replica.id().value(), isTaken ? " as deleted, because its name is in use" : "");
+    GroupRecord.Builder group = GroupRecord.newBuilder().setId(replica.id().value()).setName(name).setEpoch(replica.epoch()).setTimeline(GroupTags.of(members).getTimeline());
+    if (isTaken) {
+      group.setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis());
+    }
+    return GroupMove.adopt(group.build(), members);
+  }
+}

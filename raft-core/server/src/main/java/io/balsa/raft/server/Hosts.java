@@ -1,0 +1,111 @@
+package io.balsa.raft.server;
+import java.util.concurrent.atomic.AtomicLong;
+import io.balsa.raft.model.Bytes;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.HashMap;
+import io.balsa.raft.model.HostIdentity;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import java.util.Optional;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.Set;
+import java.util.TreeSet;
+
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.spi.Transport.Dialer;
+
+/**
+ * The hosts that a client knows: its seeds, and those that any host has named recently. The client keeps to the cluster that
+ * it meets first. Thread-safe.
+ */
+final class Hosts {
+  private static final Logger log = LoggerFactory.getLogger(Hosts.class);
+  private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(3);
+  private static final long FORGET_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final Dialer dialer;
+  private final RaftRuntime runtime;
+  private final List<String> seeds;
+  private final Optional<ClientService> local;
+  private final AtomicLong cluster = new AtomicLong();
+  private final Set<String> foreign = ConcurrentHashMap.newKeySet();
+  private final Map<String, Long> namedAt = new HashMap<>();
+
+  /** @param local the server in this process, which is called without the network */
+  Hosts(Dialer dialer, RaftRuntime runtime, List<String> seeds, Optional<ClientService> local) {
+    this.dialer = dialer;
+    this.runtime = runtime;
+    this.seeds = seeds;
+    this.local = local;
+  }
+
+  static Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+  }
+
+  /** Returns the endpoints, beginning with that of the local server and the seeds. */
+  synchronized Set<String> known() {
+    Set<String> all = new LinkedHashSet<>();
+    local.ifPresent(service -> all.add(service.endpoint()));
+    all.addAll(seeds);
+    all.addAll(new TreeSet<>(namedAt.keySet()));
+    return all;
+  }
+
+  /** Returns the endpoint of the local server, if its replica of the group knows a leader. */
+  Optional<String> localReplicaOf(String group) {
+    return local.filter(service -> service.rank(group).compareTo(Rank.FOLLOWER) >= 0).map(ClientService::endpoint);
+  }
+
+  /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
+  CompletableFuture<Response> send(String host, Request request, Duration timeout) {
+    local.map(ClientService::cluster).filter(own -> own != 0).ifPresent(cluster::set);
+    long expected = cluster.get();
+    CompletableFuture<Response> response =
+        local.isPresent() && local.get().endpoint().equals(host)
+            ? local.get().execute(request, true)
+            : dialer.request(host, request.encode(expected), timeout).thenApply(Response::decode);
+    return response.thenApply(received -> checkCluster(host, received, expected != 0));
+  }
+
+  /** @param wasExpected whether the request named the cluster, so that a foreign host has refused it */
+  private Response checkCluster(String host, Response response, boolean wasExpected) {
+    cluster.compareAndSet(0, response.cluster());
+    if (!HostIdentity.areForeign(cluster.get(), response.cluster())) {
+      return response;
+    }
+    String problem =
+        "%s belongs to cluster %s, but this client uses cluster %s"
+            .formatted(host, HostIdentity.format(response.cluster()), HostIdentity.format(cluster.get()));
+    if (foreign.add(host)) {
+      log.warn("{}. Correct the seeds, or restart the client if the cluster was replaced", problem);
+    }
+    throw new CompletionException(wasExpected ? new ConnectException(problem) : new IOException(problem));
+  }
+
+  /** Asks a host for its part in the group, and learns of the other hosts. */
+  CompletableFuture<Response> locate(String host, String group) {
+    return send(host, new Request(Kind.LOCATE, group, Bytes.EMPTY), LOCATE_TIMEOUT).thenApply(response -> learn(host, response));
+  }
+
+  /** Forgets hosts only here, so that a disconnected client keeps all of them. */
+  private synchronized Response learn(String host, Response response) {
+    if (response.cluster() != 0 && response.outcome() instanceof Outcome.Committed<Bytes> peers) {
+      long now = runtime.nanoTime();
+      namedAt.put(host, now);
+      peers.result().toUtf8().lines().forEach(peer -> namedAt.put(peer, now));
+      namedAt.values().removeIf(time -> now - time > FORGET_NANOS);
+    }
+    return response;
+  }
+}

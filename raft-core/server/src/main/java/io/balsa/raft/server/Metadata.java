@@ -1,0 +1,85 @@
+package io.balsa.raft.server;
+import java.util.regex.Pattern;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.stream.Stream;
+import java.util.TreeMap;
+
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+
+/**
+ * The hosts and groups of a cluster, as its metadata group has recorded them (decision 77). Immutable.
+ *
+ * @param version the number of changes so far
+ * @param replicas the wanted number of voters in each group
+ */
+record Metadata(long version, int replicas, SortedMap<String, HostRecord> hosts, SortedMap<Long, GroupRecord> groups) {
+  static final Metadata EMPTY = new Metadata(0, 0, new TreeMap<>(), new TreeMap<>());
+
+  /** The metadata group has a record like any other. All hosts outside its places are its learners. */
+  static final long GROUP = 0;
+
+  static final String NAME = "balsa.metadata";
+
+  private static final Pattern NAMES = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]{0,63}");
+
+  static String checkName(String name) {
+    if (!NAMES.matcher(name).matches()) {
+      throw new IllegalArgumentException(
+          "the name of a group must have 1 to 64 ASCII letters, digits, '_', '.' and '-', and begin with none of the last two, but is '" + name + "'");
+    }
+    return name;
+  }
+
+  static Metadata of(MetadataChange snapshot) {
+    return EMPTY.with(snapshot, snapshot.getVersion());
+  }
+
+  MetadataChange toSnapshot() {
+    return change().setReplicas(replicas).addAllHosts(hosts.values()).addAllGroups(groups.values()).build();
+  }
+
+  /** Returns an empty change, which takes effect only on this state. */
+  MetadataChange.Builder change() {
+    return MetadataChange.newBuilder().setVersion(version);
+  }
+
+  static boolean isEmpty(MetadataChange.Builder change) {
+    return change.getReplicas() + change.getHostsCount() + change.getGroupsCount() + change.getRemovedHostsCount() == 0;
+  }
+
+  Metadata with(MetadataChange change, long newVersion) {
+    SortedMap<String, HostRecord> newHosts = new TreeMap<>(hosts);
+    change.getHostsList().forEach(host -> newHosts.put(host.getName(), host));
+    change.getRemovedHostsList().forEach(newHosts::remove);
+    SortedMap<Long, GroupRecord> newGroups = new TreeMap<>(groups);
+    change.getGroupsList().forEach(group -> newGroups.put(group.getId(), group));
+    return new Metadata(newVersion, change.getReplicas() == 0 ? replicas : change.getReplicas(), newHosts, newGroups);
+  }
+
+  List<String> endpoints() {
+    return hosts.values().stream().map(HostRecord::getEndpoint).toList();
+  }
+
+  /** Returns the record of a host. One that was removed counts as leaving. */
+  HostRecord host(String name) {
+    return Objects.requireNonNullElseGet(hosts.get(name), () -> HostRecord.newBuilder().setName(name).setLeaving(true).build());
+  }
+
+  List<GroupRecord> live() {
+    return groups.values().stream().filter(group -> group.getState() == State.LIVE).toList();
+  }
+
+  /** Returns the groups that have or had this name. */
+  Stream<GroupRecord> named(String name) {
+    return groups.values().stream().filter(group -> group.getName().equals(name));
+  }
+
+  static boolean isSettled(GroupRecord group) {
+    return group.getSettled() == group.getGeneration();
+  }
+}

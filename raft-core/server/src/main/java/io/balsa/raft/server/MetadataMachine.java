@@ -1,0 +1,57 @@
+package io.balsa.raft.server;
+import io.balsa.raft.model.Bytes;
+import java.io.DataInputStream;
+import io.balsa.raft.model.EntryId;
+import java.io.IOException;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.StateMachine;
+
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+
+/**
+ * The state machine of the metadata group: a compare-and-set of records. All decisions are made by the proposer, so hosts of
+ * different versions compute the same state. The result tells whether the change took effect.
+ */
+final class MetadataMachine implements StateMachine<Boolean> {
+  private volatile Metadata state = Metadata.EMPTY;
+  private volatile Runnable listener = () -> {};
+
+  /** Returns this host's copy, which may be stale. Thread-safe. */
+  Metadata state() {
+    return state;
+  }
+
+  /** Sets a task that runs on the apply thread after each change. */
+  void onChange(Runnable task) {
+    listener = task;
+  }
+
+  /** Called while no node uses this state machine, before a node applies its log again. */
+  void reset() {
+    state = Metadata.EMPTY;
+  }
+
+  @Override
+  public Boolean apply(EntryId id, Bytes command) {
+    MetadataChange change = Protobuf.decode(MetadataChange.parser(), command);
+    if (change.getVersion() != state.version()) {
+      return false;
+    }
+    state = state.with(change, state.version() + 1);
+    listener.run();
+    return true;
+  }
+
+  @Override
+  public Snapshot capture() {
+    Metadata captured = state;
+    return sink -> captured.toSnapshot().writeDelimitedTo(sink);
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    state = Metadata.of(MetadataChange.parseDelimitedFrom(snapshot));
+    listener.run();
+  }
+}

@@ -1,0 +1,294 @@
+package io.balsa.raft.server;
+import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import io.balsa.raft.model.Bytes;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import java.util.Objects;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.stream.Stream;
+import java.util.function.Supplier;
+import java.util.concurrent.TimeUnit;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+
+/**
+ * Manages the hosts and groups of a cluster. Thread-safe. A remote client needs {@link RaftServer.Builder#allowAdministration},
+ * except for {@link #status} and {@link #awaitReady}.
+ *
+ * <p>A change returns once the metadata group has recorded it. The cluster then carries it out by itself, also after any crash.
+ * {@link #awaitReady} waits for the result.
+ *
+ * <p>All methods block, and can be repeated. They throw an {@link IllegalStateException} if a host refuses the request, which
+ * then has no effect, or after the client's timeout, when the outcome is unknown. The message tells which.
+ */
+public final class RaftAdmin {
+  private static final Logger log = LoggerFactory.getLogger(RaftAdmin.class);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+  private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final RaftClient client;
+  private final RaftRuntime runtime;
+
+  RaftAdmin(RaftClient client) {
+    this.client = client;
+    this.runtime = client.runtime();
+  }
+
+  /**
+   * Makes a new cluster of the hosts in a server's seeds, which must all run. Call this method once, as a step of the
+   * installation, and <b>not at each start</b>: if these hosts lost their disks, they would become a second, empty cluster. Has no
+   * effect if a host that answers already belongs to a cluster.
+   */
+  public void bootstrap() {
+    repeat(client.timeout(), () -> observe().reports().isEmpty() ? sendToAny(AdminRequest.newBuilder().setBootstrap(true)) : "");
+  }
+
+  /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
+  public ClusterStatus status() {
+    return observe().toStatus();
+  }
+
+  /** Waits until the cluster {@linkplain ClusterStatus#isReady is ready}, for example between two restarts. Logs its progress. */
+  public void awaitReady(Duration timeout) {
+    repeat(timeout, () -> String.join("; ", status().pending()));
+  }
+
+  /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint. */
+  public void addHost(String name, String endpoint) {
+    execute(AdminRequest.newBuilder().setAddHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint)));
+  }
+
+  /** Moves the replicas of a host, which may be down, to the others, and then removes it. Stop it once the cluster is ready. */
+  public void removeHost(String name) {
+    if (!current().hosts().containsKey(name)) {
+      throw new IllegalStateException(name + " isn't a host of the cluster, or was already removed. Nothing was changed");
+    }
+    execute(AdminRequest.newBuilder().setRemoveHost(name));
+  }
+
+  /** Sets the number of voters in each group, from 1 to 9. While there are fewer hosts, each host has a replica. */
+  public void setReplicas(int count) {
+    execute(AdminRequest.newBuilder().setSetReplicas(AdminService.checkReplicas(count)));
+  }
+
+  /** Creates an empty group, unless it exists. The servers need a state machine for it; see {@link RaftServer.Builder#groups}. */
+  public void createGroup(String name) {
+    execute(AdminRequest.newBuilder().setCreateGroup(create(name)));
+  }
+
+  /**
+   * Creates a group from its archive. If the group exists, delete it first. The group has one copy until the cluster is ready.
+   *
+   * @param moment the last moment whose commands are restored; {@link Instant#MAX} for all
+   */
+  public void restoreGroup(String name, Instant moment) {
+    long millis = moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE)) ? Long.MAX_VALUE : moment.toEpochMilli();
+    execute(AdminRequest.newBuilder().setCreateGroup(create(name).setRestoreMillis(millis)));
+  }
+
+  private AdminRequest.Create.Builder create(String name) {
+    return AdminRequest.Create.newBuilder().setName(Metadata.checkName(name)).setId(ServerContext.newGroupId(runtime));
+  }
+
+  /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */
+  public void deleteGroup(String name) {
+    for (GroupRecord group : known(name)) {
+      if (group.getState() == State.LIVE) {
+        execute(AdminRequest.newBuilder().setDeleteGroup(group.getId()));
+      }
+    }
+  }
+
+  /** Starts the last deleted group with this name again, if its data is still kept. */
+  public void undeleteGroup(String name) {
+    GroupRecord last = Collections.max(known(name), Comparator.comparing(GroupRecord::getDeletedMillis));
+    execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
+  }
+
+  private List<GroupRecord> known(String name) {
+    List<GroupRecord> groups = current().named(name).toList();
+    if (groups.isEmpty()) {
+      throw new IllegalStateException("there is no group " + name + ". Nothing was changed");
+    }
+    return groups;
+  }
+
+  /**
+   * Recovers all groups that have lost their majority for good, including the metadata group. In each, the newest replica becomes
+   * the only voter, and the others are filled again. <b>Commands that this replica hasn't received are lost.</b> A group whose
+   * replicas still hear a leader doesn't change.
+   *
+   * <p>The lost hosts keep their places. Start them with empty directories, or replace them with {@link #addHost} and
+   * {@link #removeHost}. If a majority of them runs with its old data, it accepts commands until it reaches a recovered replica,
+   * and these commands are lost.
+   *
+   * @param lost all hosts that don't answer, or have lost their data
+   * @return the names of the recovered groups
+   */
+  public SortedSet<String> recover(Collection<String> lost) {
+    SortedSet<String> recovered = new TreeSet<>();
+    repeat(client.timeout(), () -> recoverOnce(new Recovery(observe(), Set.copyOf(lost)), recovered));
+    execute(AdminRequest.newBuilder().setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
+    return recovered;
+  }
+
+  /** The metadata comes first, because it lists the other groups. */
+  private String recoverOnce(Recovery recovery, Set<String> recovered) {
+    String obstacle = recovery.unexcusedSilence().orElseGet(() -> recoverGroup(recovery, Metadata.GROUP, Metadata.NAME, recovered));
+    if (!obstacle.isEmpty()) {
+      return obstacle;
+    }
+    Metadata metadata = recovery.view().metadata();
+    long epoch = recovery.view().copies(Metadata.GROUP).stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
+    Stream<String> unreported =
+        metadata.hosts().values().stream()
+            .filter(host -> recovery.view().reports().containsKey(host.getName()) && host.getEpoch() < epoch)
+            .map(host -> host.getName() + " hasn't reported its groups yet");
+    Stream<String> groups = metadata.live().stream().filter(group -> group.getId() != Metadata.GROUP).map(group -> recoverGroup(recovery, group.getId(), group.getName(), recovered));
+    return Stream.concat(unreported, groups).filter(reason -> !reason.isEmpty()).collect(Collectors.joining("; "));
+  }
+
+  private String recoverGroup(Recovery recovery, long id, String name, Set<String> recovered) {
+    Recovery.Step step = recovery.next(id, name);
+    if (step instanceof Recovery.Send send) {
+      String obstacle = send(Objects.requireNonNull(recovery.view().endpoints().get(send.host())), send.request());
+      if (obstacle.isEmpty() && send.request().hasRecover()) {
+        log.warn("{} is now the only voter of {}", send.host(), name);
+        recovered.add(name);
+      }
+      return obstacle.isEmpty() ? name + " has no leader yet" : obstacle;
+    }
+    return step instanceof Recovery.Wait wait ? wait.reason() : "";
+  }
+
+  /** Returns the metadata after a linearizable read. */
+  private Metadata current() {
+    AtomicReference<Metadata> metadata = new AtomicReference<>(Metadata.EMPTY);
+    repeat(client.timeout(), () -> {
+      ClusterView view = observe();
+      metadata.set(view.metadata());
+      return view.isCurrent() ? "" : "the metadata group has no leader that answers: " + view.problems();
+    });
+    return Objects.requireNonNull(metadata.get());
+  }
+
+  /** Asks all known hosts, and then those that their metadata names. */
+  private ClusterView observe() {
+    ClusterView view = new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>());
+    Set<String> asked = new HashSet<>();
+    Set<String> next = client.hosts.known();
+    while (!next.isEmpty()) {
+      Map<String, CompletableFuture<Outcome<Bytes>>> answers = new LinkedHashMap<>();
+      next.forEach(endpoint -> answers.put(endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(true))));
+      answers.forEach((endpoint, answer) -> collect(view, endpoint, answer));
+      asked.addAll(next);
+      next = new TreeSet<>(view.metadata().endpoints());
+      next.removeAll(asked);
+    }
+    return view;
+  }
+
+  private void collect(ClusterView view, String endpoint, CompletableFuture<Outcome<Bytes>> answer) {
+    try {
+      if (runtime.join(answer) instanceof Outcome.Committed<Bytes> committed) {
+        HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
+        if (report.getCluster() == 0) {
+          view.problems().put(endpoint, "belongs to no cluster yet");
+        } else {
+          view.reports().put(report.getName(), report);
+          view.endpoints().put(report.getName(), endpoint);
+        }
+      } else {
+        view.problems().put(endpoint, "is starting or stopping");
+      }
+    } catch (CompletionException e) {
+      view.problems().put(endpoint, String.valueOf(Hosts.unwrap(e).getMessage()));
+    }
+  }
+
+  private void execute(AdminRequest.Builder request) {
+    var unused = current(); // Tells the client its cluster, so that no other one executes the request.
+    repeat(client.timeout(), () -> sendToAny(request));
+  }
+
+  private String sendToAny(AdminRequest.Builder request) {
+    List<String> obstacles = new ArrayList<>();
+    for (String endpoint : client.hosts.known()) {
+      String obstacle = send(endpoint, request);
+      if (obstacle.isEmpty()) {
+        return "";
+      }
+      obstacles.add(obstacle);
+    }
+    return String.join("; ", obstacles);
+  }
+
+  /** Returns "" if the host has executed the request, and otherwise the reason to repeat it. */
+  private String send(String endpoint, AdminRequest.Builder request) {
+    Outcome<Bytes> outcome;
+    try {
+      outcome = runtime.join(ask(endpoint, request));
+    } catch (CompletionException e) {
+      return endpoint + ": " + Hosts.unwrap(e).getMessage();
+    }
+    if (outcome instanceof Outcome.Refused<Bytes> refused) {
+      throw new IllegalStateException(refused.reason());
+    } else if (outcome instanceof Outcome.Committed<Bytes> answer) {
+      return answer.result().isEmpty() ? "" : endpoint + ": " + answer.result().toUtf8();
+    }
+    return endpoint + ": it knows no leader of the metadata group";
+  }
+
+  private CompletableFuture<Outcome<Bytes>> ask(String endpoint, AdminRequest.Builder request) {
+    return client.hosts.send(endpoint, new Request(Kind.ADMINISTER, "", Protobuf.encode(request)), REQUEST_TIMEOUT).thenApply(Response::outcome);
+  }
+
+  /** Repeats an attempt until it returns "" instead of an obstacle. */
+  private void repeat(Duration timeout, Supplier<String> attempt) {
+    long start = runtime.nanoTime();
+    long loggedAt = start;
+    for (String obstacle = attempt.get(); !obstacle.isEmpty(); obstacle = attempt.get()) {
+      long now = runtime.nanoTime();
+      if (Duration.ofNanos(now - start).compareTo(timeout) >= 0 || !pause()) {
+        throw new IllegalStateException("not finished: " + obstacle + ". Repeat the call to continue");
+      } else if (now - loggedAt >= PROGRESS_NANOS) {
+        log.info("waiting: {}", obstacle);
+        loggedAt = now;
+      }
+    }
+  }
+
+  private boolean pause() {
+    try {
+      return !runtime.await(new CompletableFuture<>(), PAUSE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+}

@@ -1,0 +1,204 @@
+package io.balsa.raft.server;
+import java.util.Deque;
+import java.util.Optional;
+import io.balsa.raft.spi.Transport.Network;
+import java.util.concurrent.ConcurrentLinkedDeque;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport.Dialer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Uses a cluster from a process that stores nothing. It keeps to the cluster that it meets first. Thread-safe: share one client
+ * in a process.
+ *
+ * <pre>{@code
+ * try (RaftClient client = RaftClient.connect("a:7000,b:7000,c:7000")) {
+ *   Bytes sum = client.group("counter").propose(Bytes.ofLong(5)).join();
+ * }
+ * }</pre>
+ */
+public final class RaftClient implements RaftService {
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+/** An idle client also learns of new hosts, before all that it knows are replaced. */
+  private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
+
+  private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+
+  final Hosts hosts;
+final Calls calls;
+  final RaftSession.Timer timer;
+  private final Dialer dialer;
+  private final Duration timeout;
+  private final RaftRuntime runtime;
+  private final Runnable closeRuntime;
+  private final RaftRuntime.Lane lane;
+  private final Map<String, RaftGroup> groups = new ConcurrentHashMap<>();
+  private final Queue<RaftSession<?>> sessions = new ConcurrentLinkedQueue<>();
+  private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
+private @Nullable ReplicatedLocks locks;
+
+  RaftClient(Dialer dialer, List<String> seeds, Optional<ClientService> local, Duration timeout, RaftRuntime runtime, Runnable closeRuntime) {
+    this.dialer = dialer;
+    this.timeout = timeout;
+    this.runtime = runtime;
+    this.closeRuntime = closeRuntime;
+    lane = runtime.lane("balsa-client");
+    calls = new Calls(lane);
+    timer = new LaneTimer(runtime, lane);
+    hosts = new Hosts(dialer, runtime, seeds, local);
+    lane.execute(this::discover);
+  }
+
+  /** Creates a client with the default settings; see {@link #builder}. */
+  public static RaftClient connect(String seeds) {
+    return builder(seeds).connect();
+  }
+
+  /**
+   * Returns a builder for a client.
+   *
+   * @param seeds the endpoints of one or more hosts, separated by commas. The seeds of a server, with their names, also work
+   */
+  public static Builder builder(String seeds) {
+    return new Builder(seeds);
+  }
+
+  @Override
+  public RaftGroup group(String name) {
+    return groups.computeIfAbsent(Metadata.checkName(name), key -> new RaftGroup(this, name, new Route(name, hosts, lane)));
+  }
+
+  @Override
+  public synchronized ReplicatedLocks locks() {
+    if (locks == null) {
+      locks = ReplicatedLocks.of(group(ReplicatedLocks.GROUP));
+    }
+    return locks;
+  }
+
+  @Override
+  public RaftAdmin admin() {
+    return new RaftAdmin(this);
+  }
+
+  private void discover() {
+    for (String host : hosts.known()) {
+      var unused = hosts.locate(host, "");
+    }
+    lane.schedule(DISCOVERY_PAUSE, this::discover);
+  }
+
+  /** Returns the client's source of time and threads. */
+  public RaftRuntime runtime() {
+    return runtime;
+  }
+
+  /** Returns the default timeout of commands and queries. */
+  public Duration timeout() {
+    return timeout;
+  }
+
+  /** Registers a task that {@link #close} runs first, while the client still works. The latest task runs first. */
+  public void beforeClose(Runnable task) {
+    closingTasks.push(task);
+  }
+
+  void own(RaftSession<?> session) {
+    sessions.add(session);
+    var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
+  }
+
+  /** Fails all pending calls, and waits up to two seconds until the groups have closed the client's sessions. Idempotent. */
+  @Override
+  public void close() {
+    for (Runnable task = closingTasks.poll(); task != null; task = closingTasks.poll()) {
+      task.run();
+    }
+    calls.close();
+    var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
+    try {
+      var unused = runtime.await(CompletableFuture.allOf(closed), CLOSE_PATIENCE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    sessions.forEach(RaftSession::abandon);
+    lane.shutdown();
+    dialer.close();
+    closeRuntime.run();
+  }
+
+  private record LaneTimer(RaftRuntime runtime, RaftRuntime.Lane lane)
+      implements RaftSession.Timer {
+    @Override
+    public long nanoTime() {
+      return runtime.nanoTime();
+    }
+
+    @Override
+    public void after(long nanos, Runnable task) {
+      lane.schedule(Duration.ofNanos(nanos), task);
+    }
+  }
+
+  /** Configures a client. Not thread-safe. */
+  public static final class Builder {
+    private final List<String> seeds;
+private @Nullable Network network;
+    private Duration timeout = TIMEOUT;
+    private @Nullable RaftRuntime runtime;
+
+    private Builder(String seeds) {
+      this.seeds = Seeds.parse(seeds).endpoints();
+    }
+
+    /** Sets how the hosts are reached, for example with TLS. Default: {@link Network#byDefault}. */
+    public Builder network(Network value) {
+      network = value;
+      return this;
+    }
+
+    /** Sets how long commands and queries are retried. Default 30 s. */
+    public Builder timeout(Duration value) {
+      timeout = value;
+      return this;
+    }
+
+    /** Sets the source of time and threads, which the client doesn't close. Default: a runtime of its own. */
+    public Builder runtime(RaftRuntime value) {
+      runtime = value;
+      return this;
+    }
+
+    /**
+     * Returns the client at once. It connects in the background, so the hosts needn't be running yet.
+     *
+     * @throws IllegalArgumentException if an endpoint is malformed
+     */
+    public RaftClient connect() {
+      Dialer dialer = (network == null ? Network.byDefault() : network).dialer();
+      try {
+        seeds.forEach(dialer::checkEndpoint);
+      } catch (IllegalArgumentException e) {
+        dialer.close();
+        throw e;
+      }
+      if (runtime != null) {
+        return new RaftClient(dialer, seeds, Optional.empty(), timeout, runtime, () -> {});
+      }
+      ThreadRuntime own = new ThreadRuntime();
+      return new RaftClient(dialer, seeds, Optional.empty(), timeout, own, own::close);
+    }
+  }
+}

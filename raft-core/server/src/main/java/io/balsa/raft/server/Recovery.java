@@ -1,0 +1,86 @@
+package io.balsa.raft.server;
+import java.util.stream.Collectors;
+import java.util.Comparator;
+import java.util.List;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.Set;
+
+import io.balsa.raft.server.ClusterView.Copy;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+
+/**
+ * Decides from the hosts' reports how to recover the groups that have lost their majority. A silent host counts as lost only if
+ * the operator has named it.
+ */
+record Recovery(ClusterView view, Set<String> lost) {
+  /** The next thing to do for a group. */
+  sealed interface Step {}
+
+  /** The group has a leader. */
+  record Done() implements Step {}
+
+  record Wait(String reason) implements Step {}
+
+  record Send(String host, AdminRequest.Builder request) implements Step {}
+
+  /** Returns a host that may have newer data than all that answer. */
+  Optional<String> unexcusedSilence() {
+    return view.metadata().hosts().values().stream()
+        .filter(host -> !view.reports().containsKey(host.getName()) && !lost.contains(host.getName()))
+        .findFirst()
+        .map(host -> host.getName() + " doesn't answer. Start it, or name it as lost");
+  }
+
+  Step next(long group, String name) {
+    List<Copy> all = view.copies(group).stream().filter(Copy::hasData).toList();
+    long epoch = all.stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
+    List<Copy> current = all.stream().filter(copy -> copy.report().getEpoch() == epoch).toList();
+    if (current.stream().anyMatch(copy -> copy.report().getReady())) {
+      // The metadata tells all other replicas when they are left behind.
+      return all.stream().filter(copy -> group == Metadata.GROUP && copy.report().getEpoch() < epoch).findFirst()
+          .<Step>map(old -> new Send(old.host(), AdminRequest.newBuilder().setDiscard(replica(old))))
+          .orElseGet(Done::new);
+    } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
+      return new Wait("a replica of " + name + " still hears a leader");
+    }
+    Optional<Copy> newest = current.stream().filter(copy -> !isWitness(copy)).max(Comparator.comparing(Copy::last));
+    return newest.isEmpty()
+        ? new Wait("no host that answers has data of " + name + ". Delete the group, and restore it from an archive")
+        : recoverFrom(newest.get(), current, name);
+  }
+
+  private Step recoverFrom(Copy survivor, List<Copy> copies, String name) {
+    Membership members = survivor.membership();
+    Set<String> withData = copies.stream().map(Copy::host).collect(Collectors.toSet());
+    List<String> unexcused =
+        members.members().stream()
+            .filter(id -> members.isVoter(id) || !view.reports().containsKey(id.value()))
+            .map(NodeId::value)
+            .filter(host -> !withData.contains(host) && !lost.contains(host))
+            .toList();
+    if (!unexcused.isEmpty()) {
+      return new Wait(unexcused + " show no data of " + name + ". Start them with their data, or name them as lost");
+    }
+    // A witness with a longer log denies its vote.
+    Predicate<NodeId> votes = id -> copies.stream().anyMatch(copy -> copy.host().equals(id.value()) && copy.last().compareTo(survivor.last()) <= 0);
+    if (isMajority(members.voters(), votes) && (!members.isJoint() || isMajority(members.outgoingVoters(), votes))) {
+      return new Wait("a majority of " + name + " has its data, but elects no leader. See the logs of " + members.voters());
+    }
+    return new Send(survivor.host(), AdminRequest.newBuilder().setRecover(replica(survivor)));
+  }
+
+  private static boolean isWitness(Copy copy) {
+    return copy.membership().isWitness(NodeId.of(copy.host())) || copy.membership().voters().isEmpty();
+  }
+
+  private static boolean isMajority(Set<NodeId> voters, Predicate<NodeId> condition) {
+    return 2 * voters.stream().filter(condition).count() > voters.size();
+  }
+
+  private static AdminRequest.Replica.Builder replica(Copy copy) {
+    return AdminRequest.Replica.newBuilder().setHost(copy.host()).setGroup(copy.report().getGroup()).setEpoch(copy.report().getEpoch());
+  }
+}

@@ -1,0 +1,75 @@
+package io.balsa.raft.server;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletableFuture;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.NodeStatus;
+import java.util.Optional;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.RaftNode;
+import java.util.function.Supplier;
+
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+
+/**
+ * A replica of a group on this host. Thread-safe.
+ *
+ * @param node empty for a witness
+ * @param stopped fails with the reason if the replica has failed
+ * @param closer stops the replica, and closes its state machine. Blocks; idempotent
+ * @param leaderSeenAt the last time at which the replica was known to hear a leader, or else the time of its start
+ */
+record Replica(GroupId id, Supplier<NodeStatus> statuses, Optional<RaftNode<?>> node, CompletableFuture<Void> stopped, Runnable closer, AtomicLong leaderSeenAt) {
+  NodeStatus status() {
+    return statuses.get();
+  }
+
+  boolean isRunning() {
+    return !stopped.isDone();
+  }
+
+  boolean isBlank() {
+    return status().participation() == Participation.BLANK;
+  }
+
+  long epoch() {
+    return Controller.epochOf(status());
+  }
+
+  /** Returns whether a recovery has replaced this replica's history. */
+  boolean isSupersededBy(GroupRecord group) {
+    NodeStatus status = status();
+    boolean isRival =
+        status.membershipId().epoch() == group.getEpoch()
+            && epoch() == group.getEpoch()
+            && group.getEpoch() > 0
+            && !GroupTags.of(status.membership()).getTimeline().equals(group.getTimeline());
+    return !isBlank() && (epoch() < group.getEpoch() || isRival);
+  }
+
+  /** @param tooLate completes with false when the caller no longer waits for a linearizable read */
+  CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
+    ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
+    if (!isRunning()) {
+      return stopped.handle((done, failure) -> report.setFailure(failure == null ? "it is being opened again" : String.valueOf(Hosts.unwrap(failure).getMessage())).build());
+    }
+    CompletableFuture<Boolean> read =
+        node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))
+            .orElseGet(() -> CompletableFuture.completedFuture(status().leader().isPresent()));
+    return tooLate.applyToEither(
+        read,
+        isReady -> {
+          NodeStatus status = status();
+          return report
+              .setBlank(isBlank())
+              .setReady(isReady)
+              .setLeader(status.leader().map(NodeId::value).orElse(""))
+              .setEpoch(epoch())
+              .setLastTerm(status.lastTerm())
+              .setLastIndex(status.lastIndex())
+              .setMembership(Protobuf.wrap(status.membership().encode()))
+              .build();
+        });
+  }
+}

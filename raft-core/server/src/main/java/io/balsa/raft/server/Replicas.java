@@ -1,0 +1,323 @@
+package io.balsa.raft.server;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Cluster;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.model.EntryId;
+import java.util.function.Function;
+import io.balsa.raft.model.GroupId;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.NodeStoppedException;
+import java.util.Objects;
+import io.balsa.raft.OfflineLog;
+import java.util.Optional;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.RaftWitness;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.model.StorageException;
+import java.util.function.Supplier;
+import java.util.TreeMap;
+
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import java.util.concurrent.ConcurrentSkipListMap;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+
+/** Opens, closes, deletes and recovers the replicas of a host. Changes block, and run on the lane of the {@link HostAgent}. */
+final class Replicas {
+  private static final Logger log = LoggerFactory.getLogger(Replicas.class);
+
+  /** A replica that has heard no leader for this many election timeouts can be recovered. */
+  private static final int LEADERLESS_ELECTIONS = 3;
+
+
+  final ReplicaFiles files;
+
+  /** Any thread may read the open replicas, and the reasons why others can't be opened. */
+  final Map<Long, Replica> open = new ConcurrentSkipListMap<>();
+
+  final Map<Long, String> failures = new ConcurrentSkipListMap<>();
+
+  private final ServerContext server;
+  private final RaftHost host;
+  private final Archives archives;
+  private final RaftRuntime.Lane timers;
+  private final Listener listener;
+  private volatile Optional<RaftNode<Boolean>> metadataNode = Optional.empty();
+
+  interface Listener {
+    /** Called before a replica with data starts. */
+    void onOpen(String name, RaftNode<SessionResult<Bytes>> node, StateMachine<Bytes> machine, LongPolls polls);
+
+    void onStatusChange();
+
+    /** Called if the metadata group or the whole host has failed. */
+    void onFailure(NodeStoppedException failure);
+  }
+
+  Replicas(ServerContext server, Archives archives, RaftRuntime.Lane timers, Listener listener) {
+    this.server = server;
+    this.host = server.host();
+    this.archives = archives;
+    this.timers = timers;
+    this.listener = listener;
+    this.files = new ReplicaFiles(server.settings().disk, server.settings().directory);
+  }
+
+  /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
+  Optional<RaftNode<Boolean>> metadataNode() {
+    return metadataNode;
+  }
+
+  /** Opens the metadata group. Its first voters are the founders of the cluster. */
+  void openMetadata(Cluster cluster) {
+    GroupId id = GroupId.of(Metadata.GROUP);
+    Membership first = Membership.ofVoters(cluster.founders().keySet()).withDirectories(cluster.founders()).withEndpoints(server.settings().seeds);
+    server.metadata().reset();
+    RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, first));
+    node.onFailure(listener::onFailure);
+    node.onRemoved(() -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
+    register(id, node::status, node::addListener, Optional.of(node), node.stopped(), node::close);
+    node.start();
+    metadataNode = Optional.of(node);
+  }
+
+  /** Opens the replicas that ran before the last stop. */
+  void openStored() {
+    new TreeMap<>(files.running).forEach((group, name) -> tryOpen(group, name, Membership.NONE));
+  }
+
+  /** Opens a replica, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
+  void ensureOpen(GroupRecord group) {
+    Membership first = group.getFirstMembership().isEmpty() ? Membership.NONE : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
+    GroupId id = GroupId.of(group.getId());
+    Replica replica = open.get(group.getId());
+    // A crash between the mark and the first write leaves a replica that has never been used.
+    boolean isUnused = replica == null || (replica.isRunning() && replica.status().term() == 0 && replica.status().membership().voters().isEmpty());
+    if (!isUnused || failures.containsKey(group.getId())) {
+      return;
+    }
+    Membership initial = ifFirstVoter(id, first);
+    if (replica == null || !initial.voters().isEmpty()) {
+      close(group.getId());
+      if (group.hasRestoreMillis() && !initial.voters().isEmpty() && !tryRestore(group, initial)) {
+        return;
+      }
+      files.markRunning(group.getId(), group.getName());
+      tryOpen(group.getId(), group.getName(), initial);
+    }
+  }
+
+  private Membership ifFirstVoter(GroupId id, Membership first) {
+    boolean isOwnDirectory = first.directories().getOrDefault(server.settings().self, 0L) == host.identity().directory();
+    return isOwnDirectory && !host.deletedGroups().contains(id) ? first : Membership.NONE;
+  }
+
+  private boolean tryRestore(GroupRecord group, Membership first) {
+    GroupId id = GroupId.of(group.getId());
+    return attempt(group.getId(), group.getName(), "restore", () ->
+        host.useStores(id, (store, snapshots) -> {
+          if (store.open(id).isEmpty()) {
+            files.deleteState(group.getId());
+            snapshots.delete(id);
+            withMachine(group.getId(), group.getName(), machine -> archives.restore(group, first, machine, store, snapshots));
+          }
+        }));
+  }
+
+  private void tryOpen(long group, String name, Membership initial) {
+    var unused = attempt(group, name, "open", () -> open(GroupId.of(group), name, initial));
+  }
+
+  /** A group that can't be opened doesn't stop the others. A full disk is no lasting failure. */
+  private boolean attempt(long group, String name, String action, Runnable step) {
+    try {
+      step.run();
+      return true;
+    } catch (NodeStoppedException e) {
+      throw e;
+    } catch (RuntimeException | LinkageError e) {
+      log.error("{}: can't {} its replica of {} (g{})", server.name(), action, name, group, e);
+      if (!StorageException.isShortage(e)) {
+        failures.put(group, "can't " + action + " it: " + e.getMessage());
+      }
+      return false;
+    }
+  }
+
+  private void open(GroupId id, String name, Membership initial) {
+    if (server.settings().isWitness) {
+      RaftWitness witness = host.openWitness(id, initial);
+      register(id, witness::status, witness::addListener, Optional.empty(), witness.stopped(), witness::close);
+      return;
+    }
+    if (host.deletedGroups().contains(id)) {
+      files.deleteState(id.value()); // A crash may have interrupted the deletion.
+    }
+    StateMachine<Bytes> machine = server.settings().newMachine(name, files.state(id.value()));
+    LongPolls polls = new LongPolls(machine, timers);
+    RaftNode<SessionResult<Bytes>> node;
+    try {
+      SessionStateMachine<Bytes> sessions = SessionStateMachine.of(machine, ResultCodec.BYTES);
+      sessions.afterChange(polls::onChange);
+      node = host.createGroup(id, sessions, initial);
+    } catch (RuntimeException e) {
+      closeMachine(machine);
+      throw e;
+    }
+    node.onRemoved(listener::onStatusChange); // A move is no reason for a warning.
+    AtomicBoolean isClosed = new AtomicBoolean();
+    register(id, node::status, node::addListener, Optional.of(node), node.stopped(), () -> {
+      node.close();
+      if (!isClosed.getAndSet(true)) {
+        closeMachine(machine);
+      }
+    });
+    log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
+    listener.onOpen(name, node, machine, polls);
+    node.start();
+    archives.startArchiver(name, node);
+  }
+
+  private void register(GroupId id, Supplier<NodeStatus> statuses, Consumer<Consumer<NodeStatus>> addListener, Optional<RaftNode<?>> node, CompletableFuture<Void> stopped, Runnable closer) {
+    AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
+    AtomicBoolean hadLeader = new AtomicBoolean();
+    open.put(id.value(), new Replica(id, statuses, node, stopped, closer, leaderSeenAt));
+    addListener.accept(
+        status -> {
+          if (hadLeader.getAndSet(status.leader().isPresent())) {
+            leaderSeenAt.set(server.runtime().nanoTime());
+          }
+          listener.onStatusChange();
+        });
+  }
+
+  /** See {@link RaftServer#whyNotReady}. Thread-safe. */
+Optional<String> whyNotReady(Metadata metadata) {
+if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
+return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
+}
+for (GroupRecord group : metadata.live()) {
+Replica replica = open.get(group.getId());
+boolean isReady = replica != null && replica.isRunning() && replica.status().leader().isPresent() && !replica.isBlank() && replica.status().committedMembership().isVoter(server.settings().self);
+if (!isReady && group.getPlacesList().contains(server.name())) {
+return Optional.of("its replica of " + group.getName() + " has no leader, or hasn't caught up");
+}
+}
+return Optional.empty();
+}
+
+/** Stops a replica, and keeps its data. */
+  void close(long group) {
+    Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
+    open.remove(group);
+  }
+
+  /** Deletes a replica that its group no longer needs. */
+  void delete(long group) {
+    close(group);
+    host.deleteGroup(GroupId.of(group));
+    files.forget(group);
+    failures.remove(group);
+  }
+
+  /**
+   * Deletes a replica that has moved away, unless its log shows that it was added again in a later generation. It is closed
+   * first, so that it can't become a voter after the check.
+   */
+  void deleteIfNotAfter(GroupRecord group) {
+    Replica replica = open.get(group.getId());
+    BooleanSupplier isNeeded = () -> replica != null && GroupTags.of(replica.status().membership()).getGeneration() > group.getSettled();
+    if (isNeeded.getAsBoolean()) {
+      return;
+    }
+    close(group.getId());
+    if (isNeeded.getAsBoolean()) {
+      tryOpen(group.getId(), group.getName(), Membership.NONE);
+    } else {
+      delete(group.getId());
+    }
+  }
+
+  /** Makes a replica the only voter of its group, in a new epoch and timeline. */
+  void recover(long group, long epoch) {
+    Replica replica = requireLeaderless(group, epoch);
+    String name = group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
+    log.warn("{}: becoming the only voter of {}, as an administrator has requested", server.name(), name);
+    close(group);
+    String timeline = "g" + ServerContext.newGroupId(server.runtime());
+    Function<Membership, Membership.Data> data = old -> GroupTags.data(GroupTags.branch(GroupTags.of(old), timeline, replica.status().lastIndex()));
+    Consumer<StateMachine<?>> recovery =
+        machine -> {
+          Optional<EntryId> applied = machine instanceof DurableStateMachine<?> durable ? Optional.of(durable.lastApplied()) : Optional.empty();
+          host.useStores(replica.id(), (store, snapshots) -> OfflineLog.makeOnlyVoter(store, snapshots, replica.id(), server.settings().self, applied, data));
+        };
+    try {
+      if (group == Metadata.GROUP) {
+        recovery.accept(server.metadata());
+      } else {
+        withMachine(group, name, recovery::accept);
+      }
+    } finally {
+      reopen(group, name);
+    }
+  }
+
+  /** Empties this host's replica of the metadata group, so that it can join a recovered one. */
+  void discardMetadata(long epoch) {
+    Replica replica = requireLeaderless(Metadata.GROUP, epoch);
+    close(Metadata.GROUP);
+    host.deleteGroup(replica.id());
+    reopen(Metadata.GROUP, Metadata.NAME);
+  }
+
+  private void reopen(long group, String name) {
+    if (group == Metadata.GROUP) {
+      openMetadata(server.runtime().join(host.cluster()));
+    } else {
+      tryOpen(group, name, Membership.NONE);
+    }
+  }
+
+  private Replica requireLeaderless(long group, long epoch) {
+    Replica replica = open.get(group);
+    if (replica == null || !replica.isRunning() || replica.isBlank() || replica.epoch() != epoch) {
+      throw new IllegalStateException(server.name() + " has no running replica of g" + group + " in epoch " + epoch);
+    }
+    long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
+    if (replica.status().leader().isPresent() || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
+      throw new IllegalStateException(server.name() + " has recently started, or heard a leader of g" + group);
+    }
+    return replica;
+  }
+
+  private void withMachine(long group, String name, Consumer<StateMachine<?>> task) {
+    StateMachine<Bytes> machine = server.settings().newMachine(name, files.state(group));
+    try {
+      task.accept(SessionStateMachine.of(machine, ResultCodec.BYTES));
+    } finally {
+      closeMachine(machine);
+    }
+  }
+
+  private void closeMachine(StateMachine<Bytes> machine) {
+    try {
+      if (machine instanceof AutoCloseable closeable) {
+        closeable.close();
+      }
+    } catch (Exception e) {
+      log.error("{}: failed to close a state machine", server.name(), e);
+    }
+  }
+}

@@ -1,0 +1,299 @@
+package io.balsa.raft.testkit.server;
+import org.junit.jupiter.api.AfterEach;
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.ClusterStatus;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.HashMap;
+import io.balsa.raft.model.HostIdentity;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftServer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import io.balsa.raft.testkit.world.World;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.balsa.raft.testkit.archive.MapStore;
+
+import static io.balsa.raft.testkit.server.Servers.FIRST;
+import io.balsa.raft.testkit.world.Link;
+
+/** The life of a cluster, with the mistakes that operators make. */
+final class RaftServerTest {
+  private static final List<Long> UNCHANGED = List.of(1000L, 1000L, 1000L, 1000L);
+
+  private final World world = new World(1);
+  private final Servers servers = new Servers(world);
+
+  @AfterEach
+  void closeWorld() {
+    world.close();
+  }
+
+  @Test
+  void hostsWaitForTheBootstrapAndThenCreateTheirGroups() {
+    FIRST.forEach(servers::start);
+    assertThatThrownBy(() -> servers.add("a", 1)).rootCause().hasMessageContaining("RaftAdmin.bootstrap");
+    assertThat(servers.server("n1").whyNotReady()).isPresent();
+
+    servers.admin().bootstrap();
+    servers.awaitReady();
+    assertThat(servers.add("a", 5)).isEqualTo(5);
+    assertThat(world.join(servers.server("n2").group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(6);
+    assertThat(servers.server("n1").whyNotReady()).isEmpty();
+    assertThat(servers.admin().status().toString()).contains("3 replicas: ready", "n3    n3        up");
+  }
+
+  @Test
+  void clusterGrowsToFiveHostsAndShrinksToOtherThree() {
+    servers.install();
+    addHosts("n4", "n5");
+    assertThat(Stream.of("n1", "n2", "n3", "n4", "n5").map(servers::stored)).containsOnly(3);
+
+    servers.admin().removeHost("n1");
+    servers.admin().removeHost("n2");
+    servers.awaitReady();
+    servers.crash("n1", "n2");
+    assertThat(servers.admin().status().hosts()).extracting(ClusterStatus.Host::name).containsExactly("n3", "n4", "n5");
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+    assertThatThrownBy(() -> servers.admin().removeHost("n3")).hasMessageContaining("no host can take");
+  }
+
+  @Test
+  void moveContinuesAfterAllHostsHaveCrashed() {
+    servers.install();
+    servers.start("n4");
+    servers.admin().addHost("n4", "n4");
+    world.await(() -> servers.stored("n4") > 0, 60 * World.SECOND);
+    servers.admin().removeHost("n1");
+    servers.crash("n1", "n2", "n3", "n4");
+
+    Stream.of("n2", "n3", "n4").forEach(servers::start);
+    servers.awaitReady();
+    assertThat(servers.stored("n4")).isEqualTo(5);
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void lostDisksAreRefilledOneAfterTheOther() {
+    servers.install();
+    for (String host : FIRST) {
+      servers.wipe(host);
+      servers.awaitReady();
+    }
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void clusterThatGrewFromOneHostSurvivesTheLossOfItsFirstDisk() {
+    servers.seeds = "n1=n1";
+    servers.start("n1");
+    servers.admin().bootstrap();
+    servers.add("a", 1000);
+    addHosts("n2", "n3");
+
+    servers.wipe("n1");
+    assertThat(world.join(servers.server("n1").group("a").propose(Bytes.ofLong(5))).getLong(0)).isEqualTo(1005);
+    servers.awaitReady();
+  }
+
+  @Test
+  void groupsServeWithoutTheMetadataGroupAlsoAfterARestart() {
+    servers.install();
+    addHosts("n4", "n5");
+    ClusterStatus status = servers.admin().status();
+    List<String> down = places(status, "balsa.metadata").subList(0, 2);
+    String group = Servers.GROUPS.stream().filter(name -> !places(status, name).containsAll(down)).findFirst().orElseThrow();
+
+    status.hosts().forEach(host -> servers.crash(host.name()));
+    status.hosts().stream().map(ClusterStatus.Host::name).filter(host -> !down.contains(host)).forEach(servers::start);
+    assertThat(servers.add(group, 1)).isEqualTo(1001);
+    assertThat(servers.admin().status().pending()).contains("balsa.metadata has no leader");
+  }
+
+  @Test
+  void directoryOfAnotherClusterIsRefusedWithBothIds() {
+    servers.seeds = "n4=n4";
+    long other = bootstrapAlone("n4", "b");
+    servers.crash("n4");
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    servers.install();
+    servers.start("n4");
+
+    servers.admin().addHost("n4", "n4");
+    world.sleep(30 * World.SECOND);
+    ClusterStatus status = servers.admin().status();
+    assertThat(status.pending()).singleElement().asString().contains(HostIdentity.format(other), HostIdentity.format(status.cluster()));
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void clientKeepsToItsClusterWhenAStrangerTakesASeedsAddress() {
+    servers.install();
+    servers.crash("n1", "n2", "n3");
+    servers.disk("n3").wipe();
+    servers.seeds = "n3=n3";
+    bootstrapAlone("n3", "b");
+
+    assertThatThrownBy(() -> servers.add("a", 5)).rootCause().hasMessageContaining("n3 belongs to cluster");
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("n3 belongs to cluster");
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    Stream.of("n1", "n2").forEach(servers::start);
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void concurrentAdministratorsCreateOneGroup() {
+    servers.install();
+    addHosts("n4", "n5");
+    Stream.of("n1", "n5")
+        .map(host -> CompletableFuture.runAsync(() -> servers.connect(host).admin().createGroup("new"), world.newProcess("admin")::spawn))
+        .toList()
+        .forEach(world::join);
+    servers.awaitReady();
+    assertThat(servers.admin().status().groups()).filteredOn(group -> group.name().equals("new")).hasSize(1);
+  }
+
+  @Test
+  void deletedGroupIsKeptForAWhileAndThenDeleted() {
+    servers.settings = (host, builder) -> builder.retention(Duration.ofMinutes(2));
+    servers.install();
+    servers.admin().deleteGroup("a");
+    servers.awaitReady();
+    assertThatThrownBy(() -> servers.add("a", 1)).hasMessageContaining("timed out");
+    servers.admin().undeleteGroup("a");
+    assertThat(servers.add("a", 1)).isEqualTo(1001);
+
+    servers.admin().deleteGroup("a");
+    assertThat(world.await(() -> FIRST.stream().allMatch(host -> servers.stored(host) == 4), 180 * World.SECOND)).isTrue();
+    assertThatThrownBy(() -> servers.admin().undeleteGroup("a")).hasMessageContaining("is gone");
+    servers.admin().createGroup("a");
+    assertThat(servers.add("a", 1)).isEqualTo(1);
+  }
+
+  @Test
+  void recoveryNeedsTheNamesOfTheLostHostsAndRefillsThem() {
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.wipe("n2");
+    servers.crash("n3");
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2"))).hasMessageContaining("n3 doesn't answer");
+
+    assertThat(servers.admin().recover(List.of("n2", "n3"))).containsAll(Servers.GROUPS).contains("balsa.metadata");
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+    servers.start("n3");
+    assertThat(servers.admin().recover(List.of())).isEmpty();
+    servers.awaitReady();
+    servers.crash("n1");
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void recoveryDoesNotOverruleAMajorityThatOnlyTheAdministratorCannotReach() {
+    servers.install();
+    servers.network.cut(List.of(new Link("client", "n2"), new Link("client", "n3")), 120 * World.SECOND);
+    assertThat(servers.admin().recover(List.of("n2", "n3"))).isEmpty();
+    servers.network.healAll();
+    servers.awaitReady();
+  }
+
+  @Test
+  void witnessAndOneDataHostKeepTheGroupsAvailable() {
+    servers.settings = (host, builder) -> Optional.of(builder).filter(any -> host.equals("n3")).ifPresent(RaftServer.Builder::witness);
+    servers.install();
+    servers.crash("n1");
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+    assertThat(servers.stored("n3")).isZero();
+
+    servers.start("n1");
+    addHosts("n4");
+    assertThat(places(servers.admin().status(), "a")).containsExactlyInAnyOrder("n1", "n2", "n4");
+  }
+
+  @Test
+  void configurationCanDetermineTheHosts() {
+    servers.settings = (host, builder) -> builder.hosts(servers.seeds);
+    servers.install();
+    assertThat(world.join(servers.start("n4").group("a").propose(Bytes.ofLong(0))).getLong(0)).isEqualTo(1000);
+    assertThat(servers.stored("n4")).isZero();
+
+    servers.seeds += ",n4=n4";
+    for (String host : List.of("n4", "n3", "n2", "n1")) {
+      servers.crash(host);
+      servers.start(host);
+    }
+    servers.awaitReady();
+    assertThat(servers.stored("n4")).isPositive();
+    assertThatThrownBy(() -> servers.admin().removeHost("n4")).hasMessageContaining("configuration");
+  }
+
+  @Test
+  void newClusterRestoresArchivedGroupsInsteadOfCreatingThem() {
+    Map<String, Archive> archives = new HashMap<>();
+    Function<String, Archive> archive = name -> archives.computeIfAbsent(name, any -> new Archive(new MapStore(), Optional.empty()));
+    servers.settings = (host, builder) -> builder.archive(archive, ArchiverConfig.DEFAULT);
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    servers.wipe("n1", "n2", "n3");
+
+    RaftClient client = servers.connect("n1");
+    client.admin().bootstrap();
+    assertThatThrownBy(() -> client.admin().createGroup("a")).hasMessageContaining("restoreGroup");
+    Stream.concat(Servers.GROUPS.stream(), Stream.of("balsa.locks")).forEach(group -> client.admin().restoreGroup(group, Instant.MAX));
+    client.admin().awaitReady(Servers.PATIENCE);
+    assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1001);
+
+    world.sleep(5 * World.SECOND);
+    client.admin().deleteGroup("a");
+    client.admin().restoreGroup("a", Instant.MAX);
+    assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1002);
+  }
+
+  @Test
+  void remoteClientsMayOnlyReadTheStatusByDefault() {
+    servers.settings = (host, builder) -> builder.allowAdministration(certificate -> false);
+    FIRST.forEach(servers::start);
+    assertThatThrownBy(() -> servers.admin().bootstrap()).hasMessageContaining("allowAdministration");
+    servers.server("n1").admin().bootstrap();
+    servers.awaitReady();
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("allowAdministration");
+  }
+
+  @Test
+  void longPollEndsAtAChange() {
+    servers.install();
+    var change = servers.client().group("a").awaitChange(Bytes.EMPTY, Bytes.ofLong(1000), Duration.ofSeconds(5));
+    assertThat(world.await(change, World.SECOND)).isFalse();
+    servers.add("a", 1);
+    assertThat(world.await(change, World.SECOND)).isTrue();
+    assertThat(change).isCompletedWithValue(Bytes.ofLong(1001));
+  }
+
+  private void addHosts(String... hosts) {
+    for (String host : hosts) {
+      servers.start(host);
+      servers.admin().addHost(host, host);
+    }
+    servers.awaitReady();
+  }
+
+  /** Makes a cluster of one host, which has deleted one of its groups. Returns its id. */
+  private long bootstrapAlone(String host, String deleted) {
+    RaftAdmin admin = servers.start(host).admin();
+    admin.bootstrap();
+    admin.awaitReady(Servers.PATIENCE);
+    admin.deleteGroup(deleted);
+    return admin.status().cluster();
+  }
+
+  private static List<String> places(ClusterStatus status, String group) {
+    return status.groups().stream().filter(each -> each.name().equals(group)).findAny().orElseThrow().places();
+  }
+}
