@@ -218,7 +218,7 @@ public final class RaftAdmin {
       if (runtime.join(answer) instanceof Outcome.Committed<Bytes> committed) {
         HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
         if (report.getCluster() == 0) {
-          view.problems().put(endpoint, "belongs to no cluster yet");
+          view.problems().put(endpoint, "belongs to no cluster yet. To join one, its seeds must name a running host");
         } else {
           view.reports().put(report.getName(), report);
           view.endpoints().put(report.getName(), endpoint);

@@ -98,7 +98,7 @@ public final class RaftServer implements RaftService {
    * @param name the name of this host, which never changes
    * @param directory the data directory, which is created if necessary
    * @param seeds the names and endpoints of this host and of others, such as {@code n1=a:7000,n2=b:7000,n3=c:7000}. For a new
-   *     cluster, list exactly its first hosts. A later host needs one that is running
+   *     cluster, list exactly its first hosts. To join with an empty directory, a host needs another one that is running
    * @throws InvalidConfigException if the seeds are malformed, or lack this host
    */
   public static Builder builder(String name, Path directory, String seeds) {

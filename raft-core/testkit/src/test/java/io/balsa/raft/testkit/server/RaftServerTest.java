@@ -1,4 +1,5 @@
 package io.balsa.raft.testkit.server;
+import io.balsa.raft.server.RaftClient;
 import org.junit.jupiter.api.AfterEach;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
@@ -99,6 +100,12 @@ final class RaftServerTest {
     servers.add("a", 1000);
     addHosts("n2", "n3");
 
+    servers.wipe("n1");
+    world.sleep(30 * World.SECOND);
+    assertThat(servers.admin().status().pending()).anyMatch(line -> line.contains("seeds"));
+    assertThat(servers.sums()).containsExactly(1000L, 0L, 0L, 0L);
+
+    servers.seeds = "n1=n1,n2=n2";
     servers.wipe("n1");
     assertThat(world.join(servers.server("n1").group("a").propose(Bytes.ofLong(5))).getLong(0)).isEqualTo(1005);
     servers.awaitReady();

@@ -1,4 +1,5 @@
 package io.balsa.raft.testkit.server;
+import io.balsa.raft.server.RaftClient;
 import java.util.function.BiConsumer;
 import io.balsa.raft.model.Bytes;
 import java.util.concurrent.CompletableFuture;
