@@ -98,14 +98,17 @@ final class Hosts {
     return send(host, new Request(Kind.LOCATE, group, Bytes.EMPTY), LOCATE_TIMEOUT).thenApply(response -> learn(host, response));
   }
 
-  /** Forgets hosts only here, so that a disconnected client keeps all of them. */
-  private synchronized Response learn(String host, Response response) {
+  private Response learn(String host, Response response) {
     if (response.cluster() != 0 && response.outcome() instanceof Outcome.Committed<Bytes> peers) {
-      long now = runtime.nanoTime();
-      namedAt.put(host, now);
-      peers.result().toUtf8().lines().forEach(peer -> namedAt.put(peer, now));
-      namedAt.values().removeIf(time -> now - time > FORGET_NANOS);
+      learn(Stream.concat(Stream.of(host), peers.result().toUtf8().lines()).toList());
     }
     return response;
+  }
+
+  /** Adds the endpoints that a host has named. Forgets others only here, so that a disconnected client keeps all of them. */
+  synchronized void learn(List<String> endpoints) {
+    long now = runtime.nanoTime();
+    endpoints.forEach(endpoint -> namedAt.put(endpoint, now));
+    namedAt.values().removeIf(time -> now - time > FORGET_NANOS);
   }
 }

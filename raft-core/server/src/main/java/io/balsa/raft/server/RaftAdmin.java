@@ -210,6 +210,9 @@ public final class RaftAdmin {
       next = new TreeSet<>(view.metadata().endpoints());
       next.removeAll(asked);
     }
+if (view.isCurrent()) {
+client.hosts.learn(view.metadata().endpoints());
+}
     return view;
   }
 
