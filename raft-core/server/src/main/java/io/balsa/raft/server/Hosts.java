@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import java.util.stream.Stream;
 import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.model.Bytes;
 import java.util.concurrent.CompletableFuture;
