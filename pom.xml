@@ -136,7 +136,12 @@
       </dependency>
       <dependency>
         <groupId>io.balsa</groupId>
-        <artifactId>balsa-raft-recipes</artifactId>
+        <artifactId>balsa-raft-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.balsa</groupId>
+        <artifactId>balsa-raft-objects</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

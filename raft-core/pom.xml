@@ -14,12 +14,13 @@
   <name>Balsa: library</name>
   <description>The modules of the Raft library.</description>
 
-  <!-- Dependencies point one way: core ◄ archive, and core ◄ recipes ◄ testkit, spring-boot. -->
+  <!-- Dependencies point one way: core ◄ archive ◄ server ◄ objects ◄ testkit, spring-boot. -->
   <modules>
     <module>bom</module>
     <module>core</module>
     <module>archive</module>
-    <module>recipes</module>
+    <module>server</module>
+    <module>objects</module>
     <module>testkit</module>
     <module>spring-boot</module>
   </modules>

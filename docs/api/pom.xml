@@ -26,7 +26,11 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-recipes</artifactId>
+      <artifactId>balsa-raft-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-objects</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
@@ -44,7 +48,7 @@
       <groupId>io.balsa</groupId>
       <artifactId>balsa-kv</artifactId>
     </dependency>
-    <!-- Optional for balsa-raft-recipes. -->
+    <!-- Optional for balsa-raft-server. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
@@ -89,7 +93,10 @@
                   <directory>../../raft-core/archive/src/main/java</directory>
                 </resource>
                 <resource>
-                  <directory>../../raft-core/recipes/src/main/java</directory>
+                  <directory>../../raft-core/server/src/main/java</directory>
+                </resource>
+                <resource>
+                  <directory>../../raft-core/objects/src/main/java</directory>
                 </resource>
                 <resource>
                   <directory>../../raft-core/testkit/src/main/java</directory>
@@ -165,7 +172,7 @@
                 <argument>${project.basedir}/overview.html</argument>
                 <argument>-group</argument>
                 <argument>Replicate a state machine</argument>
-                <argument>io.balsa.raft:io.balsa.raft.recipes*:io.balsa.raft.archive:io.balsa.raft.spi:io.balsa.raft.runtime:io.balsa.raft.session:io.balsa.raft.model</argument>
+                <argument>io.balsa.raft:io.balsa.raft.server*:io.balsa.raft.objects*:io.balsa.raft.archive:io.balsa.raft.spi:io.balsa.raft.runtime:io.balsa.raft.session:io.balsa.raft.model</argument>
                 <argument>-group</argument>
                 <argument>Connect and store</argument>
                 <argument>io.balsa.raft.transport*:io.balsa.raft.file:io.balsa.raft.memory:io.balsa.raft.storage*</argument>

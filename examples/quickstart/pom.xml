@@ -24,7 +24,11 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-recipes</artifactId>
+      <artifactId>balsa-raft-server</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.balsa</groupId>
+      <artifactId>balsa-raft-objects</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

@@ -418,7 +418,7 @@ public final class RaftNode<R> implements AutoCloseable {
 
   /**
    * Reports the node's measurements from now on. Replaces the previous instance, if any. For Micrometer, use
-   * {@code RaftMeters} of the module {@code balsa-raft-recipes}.
+   * {@code RaftMeters} of the module {@code balsa-raft-server}.
    */
   public void setMetrics(RaftMetrics metrics) {
     driver.metrics().set(metrics);

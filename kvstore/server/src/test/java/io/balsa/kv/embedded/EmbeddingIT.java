@@ -57,7 +57,7 @@ final class EmbeddingIT {
     assertThat(jars())
         .map(jar -> jar.getFileName().toString())
         .noneMatch(name -> name.matches("(logback|picocli|opentelemetry|snakeyaml|aws|junit).*"))
-        .noneMatch(name -> name.startsWith("balsa-raft-recipes"));
+        .noneMatch(name -> name.matches("balsa-raft-(server|objects).*"));
   }
 
   @Test

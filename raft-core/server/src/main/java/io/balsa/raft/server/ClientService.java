@@ -1,30 +1,30 @@
 package io.balsa.raft.server;
-import io.balsa.raft.model.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import io.balsa.raft.model.EntryId;
-import java.util.function.Function;
-import io.balsa.raft.model.HostIdentity;
-import java.util.Map;
-import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.NodeStoppedException;
-import java.util.Objects;
-import java.util.Optional;
-import io.balsa.raft.Outcome;
-import io.balsa.raft.model.Participation;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.model.ReadFailedException;
-import io.balsa.raft.ReadMode;
-import io.balsa.raft.model.RejectReason;
-import io.balsa.raft.session.SessionGateway;
-import io.balsa.raft.session.SessionLimits;
-import io.balsa.raft.session.SessionResult;
-import java.security.cert.X509Certificate;
 
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.Outcome;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.Participation;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.Rank;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
+import io.balsa.raft.session.SessionGateway;
+import io.balsa.raft.session.SessionLimits;
+import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.spi.Transport.ClientHandler;
+import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /** Serves a host's groups and its administration to clients. Thread-safe; no method blocks. */
 final class ClientService implements ClientHandler {
@@ -58,6 +58,10 @@ final class ClientService implements ClientHandler {
                   groups.remove(name, served);
                   polls.close();
                 });
+  }
+
+  Optional<RaftNode<?>> node(String group) {
+    return Optional.ofNullable(groups.get(group)).map(Served::node);
   }
 
   Rank rank(String group) {
@@ -128,6 +132,8 @@ final class ClientService implements ClientHandler {
     CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
       return node.query(mode, () -> polls.answer(request))
           .thenCompose(Function.identity())
+          // A long poll is answered within a batch, whose index the status has only afterwards.
+          .thenCompose(result -> request.patience().isZero() ? CompletableFuture.completedFuture(result) : node.query(ReadMode.LOCAL, () -> result))
           .thenApply(
               result -> {
                 NodeStatus status = node.status();

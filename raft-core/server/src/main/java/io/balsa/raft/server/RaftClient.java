@@ -1,20 +1,20 @@
 package io.balsa.raft.server;
-import java.util.Deque;
-import java.util.Optional;
-import io.balsa.raft.spi.Transport.Network;
-import java.util.concurrent.ConcurrentLinkedDeque;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.spi.Transport.Network;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,8 @@ final Calls calls;
   private final Map<String, RaftGroup> groups = new ConcurrentHashMap<>();
   private final Queue<RaftSession<?>> sessions = new ConcurrentLinkedQueue<>();
   private final Deque<Runnable> closingTasks = new ConcurrentLinkedDeque<>();
-private @Nullable ReplicatedLocks locks;
+  private final CompletableFuture<Void> closing = new CompletableFuture<>();
+  private final ReplicatedLocks locks;
 
   RaftClient(Dialer dialer, List<String> seeds, Optional<ClientService> local, Duration timeout, RaftRuntime runtime, Runnable closeRuntime) {
     this.dialer = dialer;
@@ -58,6 +59,7 @@ private @Nullable ReplicatedLocks locks;
     calls = new Calls(lane);
     timer = new LaneTimer(runtime, lane);
     hosts = new Hosts(dialer, runtime, seeds, local);
+    locks = new ReplicatedLocks(group(ReplicatedLocks.GROUP));
     lane.execute(this::discover);
   }
 
@@ -81,10 +83,7 @@ private @Nullable ReplicatedLocks locks;
   }
 
   @Override
-  public synchronized ReplicatedLocks locks() {
-    if (locks == null) {
-      locks = ReplicatedLocks.of(group(ReplicatedLocks.GROUP));
-    }
+  public ReplicatedLocks locks() {
     return locks;
   }
 
@@ -110,6 +109,11 @@ private @Nullable ReplicatedLocks locks;
     return timeout;
   }
 
+  /** Returns a future that completes when {@link #close} begins, before the tasks of {@link #beforeClose} run. */
+  public CompletableFuture<Void> closing() {
+    return closing.copy();
+  }
+
   /** Registers a task that {@link #close} runs first, while the client still works. The latest task runs first. */
   public void beforeClose(Runnable task) {
     closingTasks.push(task);
@@ -120,23 +124,31 @@ private @Nullable ReplicatedLocks locks;
     var unused = session.ended().whenComplete((done, failure) -> sessions.remove(session));
   }
 
-  /** Fails all pending calls, and waits up to two seconds until the groups have closed the client's sessions. Idempotent. */
+  /** Fails all pending calls, and waits up to two seconds until the groups have released the client's locks and sessions. Idempotent. */
   @Override
   public void close() {
+    closing.complete(null);
     for (Runnable task = closingTasks.poll(); task != null; task = closingTasks.poll()) {
       task.run();
     }
+    long deadline = runtime.nanoTime() + CLOSE_PATIENCE.toNanos();
+    await(locks.client.close(), deadline);
+    locks.client.abandon();
     calls.close();
     var closed = sessions.stream().map(RaftSession::close).toArray(CompletableFuture<?>[]::new);
-    try {
-      var unused = runtime.await(CompletableFuture.allOf(closed), CLOSE_PATIENCE);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    await(CompletableFuture.allOf(closed), deadline);
     sessions.forEach(RaftSession::abandon);
     lane.shutdown();
     dialer.close();
     closeRuntime.run();
+  }
+
+  private void await(CompletableFuture<?> event, long deadline) {
+    try {
+      var unused = runtime.await(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private record LaneTimer(RaftRuntime runtime, RaftRuntime.Lane lane)
@@ -149,6 +161,11 @@ private @Nullable ReplicatedLocks locks;
     @Override
     public void after(long nanos, Runnable task) {
       lane.schedule(Duration.ofNanos(nanos), task);
+    }
+
+    @Override
+    public long secret() {
+      return runtime.secureRandom().nextLong();
     }
   }
 

@@ -2,18 +2,20 @@ package io.balsa.raft.server;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine.SessionListener;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ public final class RaftGroup {
   private final String name;
   private final AtomicLong started = new AtomicLong();
   private final AtomicLong finished = new AtomicLong();
+  private volatile boolean keepsSession;
 
   /** The session of {@link #propose}, or null if the next command must open one. Guarded by this object. */
   private @Nullable CompletableFuture<RaftSession<Bytes>> session;
@@ -58,33 +61,52 @@ return client;
    * Concurrent commands take effect in any order.
    */
   public CompletableFuture<Bytes> propose(Bytes command, Duration timeout) {
-    long size = command.size() + Calls.OVERHEAD_BYTES;
+    return propose(command.size(), open -> command, timeout);
+  }
+
+  /**
+   * Like {@link #propose(Bytes, Duration)}, for a command that names its session, such as one that takes a job. From now on,
+   * the session stays open while it is idle, so a {@link SessionListener} learns when this process has ended.
+   *
+   * @param command called for each session that tries the command, so the last one has applied it. Must not block
+   */
+  public CompletableFuture<Bytes> proposeInSession(Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
+    keepsSession = true;
+    return propose(0, command, timeout);
+  }
+
+  private CompletableFuture<Bytes> propose(int bytes, Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
     started.incrementAndGet();
     CompletableFuture<Bytes> result =
         client.calls.start(
-            size, timeout, this::commandFailure, call -> attemptCommand(command, call));
+            memoryOf(bytes), timeout, this::commandFailure, call -> attemptCommand(command, call));
     var unused = result.whenComplete((value, failure) -> finished.incrementAndGet());
     return result;
+  }
+
+  /** The locks limit their own calls, and the application's load must not stop their renewals. */
+  private long memoryOf(int bytes) {
+    return name.equals(ReplicatedLocks.GROUP) ? 0 : bytes + Calls.OVERHEAD_BYTES;
   }
 
   private Throwable commandFailure(SessionException.Reason reason, boolean mayBeApplied) {
     return route.explain(new SessionException(reason, mayBeApplied));
   }
 
-  private void attemptCommand(Bytes command, Calls.Call<Bytes> call) {
+  private void attemptCommand(Function<RaftSession<Bytes>, Bytes> command, Calls.Call<Bytes> call) {
     CompletableFuture<RaftSession<Bytes>> current = session();
     if (!current.isDone()) {
       call.retry();
     } else if (call.beginSending()) {
       var unused =
           current
-              .thenCompose(open -> cancelWith(call.result, open.propose(command)))
+              .thenCompose(open -> cancelWith(call.result, open.propose(command.apply(open))))
               .whenComplete(
                   (result, failure) -> {
                     if (failure == null) {
                       call.result.complete(result);
                     } else if (Hosts.unwrap(failure) instanceof SessionException ended
-                        && ended.reason() == SessionException.Reason.EXPIRED
+                        && (ended.reason() == SessionException.Reason.EXPIRED || ended.reason() == SessionException.Reason.CLOSED)
                         && !ended.mayBeApplied()) {
                       call.retry();
                     } else {
@@ -115,6 +137,9 @@ return client;
 
   /** Lets an unused session expire, because its keep-alives would wake the group forever. */
   private synchronized void endIfIdle(CompletableFuture<RaftSession<Bytes>> open, long finishedBefore) {
+    if (keepsSession) {
+      return;
+    }
     if (started.get() == finishedBefore) {
       var unused = open.thenAccept(RaftSession::abandon);
     } else if (open.equals(session)) {
@@ -128,7 +153,7 @@ return client;
   }
 
   /**
-   * Opens a separate session, for state that ends with it, such as locks. Retries until the future is cancelled. Closing the
+   * Opens a separate session, for state that ends with it. Retries until the future is cancelled. Closing the
    * client also closes the session.
    */
   public CompletableFuture<RaftSession<Bytes>> openSession() {
@@ -214,7 +239,7 @@ return client;
       return CompletableFuture.failedFuture(new ReadFailedException(RejectReason.TOO_LARGE));
     }
     return client.calls.start(
-        size + Calls.OVERHEAD_BYTES,
+        memoryOf(size),
         timeout,
         (reason, sent) -> queryFailure(reason),
         call -> {

@@ -1,49 +1,50 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
 import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.RaftException;
+import io.balsa.raft.runtime.ThreadRuntime;
+import io.balsa.raft.session.SessionLimits;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.spi.Transport.Network;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
-import io.balsa.raft.model.Bytes;
-import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.Deque;
-import io.balsa.raft.file.disk.Disk;
-import java.time.Duration;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import io.balsa.raft.model.HostIdentity;
-import io.balsa.raft.model.InvalidConfigException;
-import java.util.List;
-import io.balsa.raft.spi.LogStore;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.NodeStoppedException;
-import org.jspecify.annotations.Nullable;
-import io.balsa.raft.archive.ObjectStore;
-import java.util.Objects;
-import java.util.Optional;
-import java.nio.file.Path;
 import java.util.function.Predicate;
-import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.model.RaftException;
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.session.SessionLimits;
-import io.balsa.raft.session.SessionResult;
-import java.util.SortedMap;
-import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.runtime.ThreadRuntime;
-import io.balsa.raft.spi.Transport;
-import java.util.TreeMap;
-import java.security.cert.X509Certificate;
-
-import io.balsa.raft.spi.Transport.Dialer;
-import io.balsa.raft.spi.Transport.Network;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A host of a cluster. It keeps replicas of any number of groups in one directory, serves them to clients, and is a client
@@ -74,6 +75,9 @@ public final class RaftServer implements RaftService {
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final Runnable closeRuntime;
 
+  /** After the start, only {@link #lane} uses it. */
+  private BiConsumer<String, RaftNode<?>> onOpen;
+
   /** A state machine that knows which {@linkplain RaftGroup#awaitChange long polls} its changes concern. */
   public interface SelectiveWakeUp {
     /** Returns the queries whose results may have changed since the last call. Called on the apply thread, also after a restore. */
@@ -82,6 +86,7 @@ public final class RaftServer implements RaftService {
 
   private RaftServer(Builder settings, RaftHost host, Dialer dialer, Runnable closeRuntime) {
     this.closeRuntime = closeRuntime;
+    onOpen = settings.onOpen;
     context = new ServerContext(settings, host, new MetadataMachine());
     lane = host.runtime().lane("balsa-agent");
     timers = host.runtime().lane("balsa-server-timer");
@@ -143,6 +148,22 @@ public final class RaftServer implements RaftService {
   @Override
   public RaftAdmin admin() {
     return client.admin();
+  }
+
+  /**
+   * Like {@link Builder#onOpen}, for code that needs the running server: calls back with this host's present replica of a group,
+   * and with each later one. The callback runs on a thread of the server, and must not block.
+   */
+  public void onOpen(String group, Consumer<RaftNode<?>> callback) {
+    lane.execute(
+        () -> {
+          onOpen = onOpen.andThen((name, node) -> {
+            if (name.equals(group)) {
+              callback.accept(node);
+            }
+          });
+          service.node(group).ifPresent(callback);
+        });
   }
 
   /** Returns the ids of this host's directory and cluster. */
@@ -211,7 +232,7 @@ public final class RaftServer implements RaftService {
       if (machine instanceof LockMachine locks) {
         LockExpiry.start(node, locks);
       }
-      context.settings().onOpen.accept(name, node);
+      onOpen.accept(name, node);
       service.add(name, node, polls);
     }
 

@@ -6,12 +6,9 @@ import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftException;
-import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.testkit.invariant.PropertyViolation;
-import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -63,28 +60,7 @@ public final class Application {
     }
   }
 
-  /** Adds a group whose clients compete for a lock. Called before the hosts start. */
-  public void addLock(SimNetwork network, boolean trustsClocks) {
-    SessionLimits limits =
-        SessionLimits.DEFAULT
-            .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(6, 30)))))
-            .withCommandsMax(stage.pick(List.of(1, 64)))
-            .withResultBytesMax(stage.pick(List.of(0, 0, 1_000)));
-    Duration ttl = Duration.ofNanos(stage.elections(stage.pick(List.of(4, 12))));
-    LockUser.Contest contest =
-        new LockUser.Contest(stage.pick(List.of(1, 1, 2)), ttl, trustsClocks, new TreeMap<>());
-    add((group, id) -> new LockReplica(group, id, limits, contest, network));
-  }
-
-  /** Adds a group whose clients aren't members. Called before the hosts start. */
-  public void addRemoteClients(SimNetwork network) {
-    SessionLimits limits =
-        SessionLimits.DEFAULT
-            .withTtl(Duration.ofNanos(stage.elections(stage.pick(List.of(6, 30)))))
-            .withCommandsMax(stage.pick(List.of(2, 64)));
-    RemoteClients clients = new RemoteClients(stage, network, limits);
-    add((group, id) -> clients.new Seed(group, id));
-  }
+  
 
   private void add(BiFunction<Group, NodeId, Replica<?>> newReplica) {
     List<NodeId> members = new ArrayList<>(ids);

@@ -1,6 +1,6 @@
 /**
- * A simulated application that uses the whole public API of its hosts: further groups, which it opens and closes, replicated
- * locks, and the calls of a node that the simulator's clients don't make. Its checks see only what an application sees.
+ * A simulated application that uses the whole public API of its hosts: further groups, which it opens and closes, and
+ * the calls of a node that the simulator's clients don't make. Its checks see only what an application sees.
  *
  * <p>Depends on {@code world} and {@code invariant}. The simulator provides the hosts and their faults.
  */

@@ -10,13 +10,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A workload of clients with sessions, for replicated objects and for any other {@link SessionStateMachine}.
+ * A workload of clients with sessions, for any {@link SessionStateMachine}. For a replicated object, see {@link SimObjectWorkload}.
  *
  * <p>The clients call any node, give up early, and repeat their commands. Some of them stop without closing their session,
  * pause until it has expired, or have a wrong clock. All of this happens in virtual time.
  *
  * @param <S> the state machine
- * @param <R> the result of a command; {@link Bytes} for replicated objects
+ * @param <R> the result of a command
  */
 public interface SimSessionWorkload<S extends StateMachine<SessionResult<R>>, R>
     extends SimWorkload<S> {

@@ -88,12 +88,6 @@ final class Simulation<S extends StateMachine<?>> implements ClusterView {
     if (enablesBuiltIn("groups", keepsDisks ? 0.3 : 0)) {
       application.addLedgers();
     }
-    if (enablesBuiltIn("locks", keepsDisks ? 0.15 : 0)) {
-      application.addLock(network, swarm.fastClock() == 0 && !swarm.has(FaultKind.CLOCK_JUMPS));
-    }
-    if (enablesBuiltIn("clients", keepsDisks ? 0.1 : 0)) {
-      application.addRemoteClients(network);
-    }
     this.probesNodes = enablesBuiltIn("probes", 0.5);
   }
 

@@ -14,7 +14,8 @@ final class Sources {
       List.of(
           "raft-core/core/src/main/java/io/balsa/raft",
           "raft-core/archive/src/main/java/io/balsa/raft",
-          "raft-core/recipes/src/main/java/io/balsa/raft",
+          "raft-core/server/src/main/java/io/balsa/raft",
+          "raft-core/objects/src/main/java/io/balsa/raft",
           "raft-core/testkit/src/main/java/io/balsa/raft",
           "kvstore/api/src/main/java/io/balsa/kv",
           "kvstore/engine/src/main/java/io/balsa/kv",

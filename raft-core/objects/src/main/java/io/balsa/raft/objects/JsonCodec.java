@@ -1,0 +1,137 @@
+package io.balsa.raft.objects;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.deser.AbstractDeserializer;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
+import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
+import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.Set;
+
+/** See {@link Codec#json()}. */
+final class JsonCodec implements Codec {
+  static final JsonCodec DEFAULT = new JsonCodec(fieldMapper());
+
+  private final ObjectMapper mapper;
+
+  /** @param mapper is changed, and belongs to the codec afterwards */
+  JsonCodec(ObjectMapper mapper) {
+    if (mapper.getDeserializationConfig().getDefaultTyper(null) != null) {
+      throw new InvalidConfigException(
+          "the ObjectMapper uses default typing; use sealed interfaces or @JsonSubTypes instead");
+    }
+    this.mapper =
+        mapper
+            .setAnnotationIntrospectors(
+                JsonAnnotations.after(mapper.getSerializationConfig().getAnnotationIntrospector()),
+                JsonAnnotations.after(
+                    mapper.getDeserializationConfig().getAnnotationIntrospector()))
+            .clearProblemHandlers()
+            .registerModules(new Jdk8Module(), new JavaTimeModule(), new JsonModule(mapper))
+            .enable(
+                DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
+                DeserializationFeature.FAIL_ON_INVALID_SUBTYPE,
+                DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .disable(
+                DeserializationFeature.ACCEPT_FLOAT_AS_INT,
+                DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE,
+                DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
+                DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES,
+                DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL,
+                DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE)
+            .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+            .disable(
+                SerializationFeature.FAIL_ON_EMPTY_BEANS,
+                SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
+                SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
+    // A state can outgrow Jackson's limits for texts. The whole input is already in memory.
+    mapper
+        .getFactory()
+        .setStreamReadConstraints(
+            StreamReadConstraints.builder()
+                .maxStringLength(Integer.MAX_VALUE)
+                .maxNameLength(Integer.MAX_VALUE)
+                .build());
+  }
+
+  /** Returns a mapper that stores fields. Getters would miss private fields, and add derived values like {@code isEmpty}. */
+  static ObjectMapper fieldMapper() {
+    return new ObjectMapper()
+        .setVisibility(PropertyAccessor.GETTER, Visibility.NONE)
+        .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
+        .setVisibility(PropertyAccessor.SETTER, Visibility.NONE)
+        .setVisibility(PropertyAccessor.FIELD, Visibility.ANY);
+  }
+
+  @Override
+  public Bytes encode(Object value, Type type) throws IOException {
+    return Bytes.wrap(mapper.writerFor(mapper.constructType(type)).writeValueAsBytes(value));
+  }
+
+  @Override
+  public Object decode(Bytes bytes, Type type) throws IOException {
+    JavaType target = mapper.constructType(type);
+    return bytes.readWith((array, offset, size) -> mapper.readValue(array, offset, size, target));
+  }
+
+  @Override
+  public void check(Type type) throws IOException {
+    DeserializationContext context =
+        ((DefaultDeserializationContext) mapper.getDeserializationContext())
+            .createDummyInstance(mapper.getDeserializationConfig());
+    check(mapper.constructType(type), "", context, new HashSet<>());
+  }
+
+  /** Finds the types that Jackson writes, but can't read. In a state, they might otherwise be noticed only at a snapshot. */
+  private void check(JavaType type, String path, DeserializationContext context, Set<JavaType> seen)
+      throws IOException {
+    if (!seen.add(type)) {
+      return;
+    }
+    JsonDeserializer<?> reader = context.findRootValueDeserializer(type);
+    if (type.isJavaLangObject() || reader instanceof AbstractDeserializer) {
+      throw new IOException(
+          path + type.toCanonical() + " has unknown subtypes; use a sealed interface");
+    }
+    if (type.getContentType() != null) {
+      check(type.getContentType(), path, context, seen);
+    }
+    if (JsonAnnotations.isUnion(type.getRawClass())) {
+      for (Class<?> subtype : type.getRawClass().getPermittedSubclasses()) {
+        if (subtype.getTypeParameters().length == 0) {
+          check(mapper.constructType(subtype), path, context, seen);
+        }
+      }
+    }
+    if (reader instanceof BeanDeserializerBase bean) {
+      if (!bean.getValueInstantiator().canInstantiate()) {
+        throw new IOException(
+            path + type.toCanonical() + " must be a record, or have a constructor for Jackson");
+      }
+      for (Iterator<SettableBeanProperty> all = bean.properties(); all.hasNext(); ) {
+        SettableBeanProperty property = all.next();
+        if (!property.hasValueTypeDeserializer()
+            && property.getAnnotation(JsonDeserialize.class) == null) {
+          String name = type.getRawClass().getSimpleName() + "." + property.getName() + ": ";
+          check(property.getType(), name, context, seen);
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,28 @@
+package io.balsa.raft.objects;
+
+import java.util.List;
+import java.util.Optional;
+
+/** The operations of a replicated map. */
+interface MapOperations<K, V> {
+  record Entry<K, V>(K key, V value) {}
+
+  /** Returns the previous value. */
+  Optional<V> put(K key, V value);
+
+  /** Returns the previous value. */
+  Optional<V> remove(K key);
+
+  boolean putIfAbsent(K key, V value);
+
+  boolean replace(K key, V expected, V value);
+
+  @Query
+  Optional<V> get(K key);
+
+  @Query
+  int size();
+
+  @Query
+  List<Entry<K, V>> all();
+}

@@ -1,0 +1,69 @@
+package io.balsa.raft.objects;
+
+import io.balsa.raft.objects.MapOperations.Entry;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The state of a replicated map. It holds decoded keys and values, because a new version of a type can encode an equal
+ * value differently. Only the apply thread uses it.
+ */
+final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K, V>>> {
+  private Map<K, V> entries = new LinkedHashMap<>();
+
+  
+
+  @Override
+  public Optional<V> put(K key, V value) {
+    return Optional.ofNullable(entries.put(key, value));
+  }
+
+  @Override
+  public Optional<V> remove(K key) {
+    return Optional.ofNullable(entries.remove(key));
+  }
+
+  @Override
+  public boolean putIfAbsent(K key, V value) {
+    return !entries.containsKey(key) && put(key, value).isEmpty();
+  }
+
+  @Override
+  public boolean replace(K key, V expected, V value) {
+    V current = entries.get(key);
+    boolean isExpected = expected.equals(current) || Values.difference(expected, current).isEmpty();
+    return isExpected && put(key, value).isPresent();
+  }
+
+  @Override
+  public Optional<V> get(K key) {
+    return Optional.ofNullable(entries.get(key));
+  }
+
+  @Override
+  public int size() {
+    return entries.size();
+  }
+
+  @Override
+  public List<Entry<K, V>> all() {
+    return entries.entrySet().stream()
+        .map(entry -> new Entry<>(entry.getKey(), entry.getValue()))
+        .toList();
+  }
+
+  @Override
+  public List<Entry<K, V>> save() {
+    return all();
+  }
+
+  @Override
+  public void load(List<Entry<K, V>> saved) {
+    
+    entries = new LinkedHashMap<>();
+    saved.forEach(entry -> entries.put(entry.key(), entry.value()));
+    
+  }
+}

@@ -1,0 +1,57 @@
+package io.balsa.raft.objects;
+
+import io.balsa.raft.model.InvalidConfigException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The methods of a replicated interface, which its state machine and its callers share. Immutable. */
+final class Operations<T> {
+  private final String name;
+  private final Class<T> type;
+  private final ValueType.Factory types;
+  private final Map<String, Operation> byId = new HashMap<>();
+
+  /** @throws InvalidConfigException if the interface can't be replicated */
+  Operations(String name, Class<T> type, ValueType.Factory types) {
+    if (!type.isInterface()) {
+      throw new InvalidConfigException(type + " must be an interface");
+    }
+    this.name = name;
+    this.type = type;
+    this.types = types;
+    Method[] methods = type.getMethods();
+    Arrays.sort(methods, Comparator.comparing(Method::toString));
+    for (Method method : methods) {
+      if (byId.put(Operation.id(method), new Operation(name, method, types)) != null) {
+        throw new InvalidConfigException(
+            "%s has two methods %s with the same number of parameters: rename one"
+                .formatted(name, method.getName()));
+      }
+    }
+  }
+
+  /** Returns the name of the object. */
+  String name() {
+    return name;
+  }
+
+  ValueType.Factory types() {
+    return types;
+  }
+
+  Class<T> type() {
+    return type;
+  }
+
+  /** @throws IllegalArgumentException if this version has no such method */
+  Operation get(String id) {
+    Operation operation = byId.get(id);
+    if (operation == null) {
+      throw new IllegalArgumentException(name + " has no method " + id);
+    }
+    return operation;
+  }
+}

@@ -1,0 +1,136 @@
+package io.balsa.raft.objects;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.spi.StateMachine;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/**
+ * A replicated map, which is a group of its own. Thread-safe; no method blocks. Reads are linearizable. The
+ * methods fail like {@link ReplicatedObject#async}. Keys and values can't be null, and keys are compared with
+ * {@code equals}.
+ */
+public final class ReplicatedMap<K, V> {
+  private final ReplicatedObject<MapOperations<K, V>> map;
+  private final ValueType keys;
+
+  private ReplicatedMap(ReplicatedObject<MapOperations<K, V>> map, ValueType keys) {
+    this.map = map;
+    this.keys = keys;
+  }
+
+  /** Like {@link #hosting(Class, Class, Codec, int)}, with {@link Codec#json()} and version 0. */
+  public static Function<Path, StateMachine<Bytes>> hosting(Class<?> key, Class<?> value) {
+    return hosting(key, value, Codec.json(), 0);
+  }
+
+  /**
+   * Returns the state machines of a map; see {@link ReplicatedObject#hosting(Class, java.util.function.Supplier, Codec, int)}.
+   *
+   * @param version raise it when the keys or values gain fields. Only JSON's types can mark these with {@link Since}; with
+   *     another codec, all changes are refused until all replicas run the version
+   */
+  public static Function<Path, StateMachine<Bytes>> hosting(Class<?> key, Class<?> value, Codec codec, int version) {
+    return TypedMachine.hosting(
+        operations("map", key, value, codec), MapState::new, version, codec instanceof JsonCodec ? 0 : version);
+  }
+
+  /** Like {@link #of(RaftGroup, Class, Class, Codec)}, with {@link Codec#json()}. */
+  public static <K, V> ReplicatedMap<K, V> of(RaftGroup group, Class<K> key, Class<V> value) {
+    return of(group, key, value, Codec.json());
+  }
+
+  /** Returns the map that a group hosts. Throws an {@link InvalidConfigException} if the codec doesn't support a type. */
+  public static <K, V> ReplicatedMap<K, V> of(RaftGroup group, Class<K> key, Class<V> value, Codec codec) {
+    Operations<MapOperations<K, V>> operations = operations(group.name(), key, value, codec);
+    return new ReplicatedMap<>(
+        new ReplicatedObject<>(group, operations), operations.types().of(key, "a key of " + group.name()));
+  }
+
+  @SuppressWarnings("unchecked") // A class literal has no type arguments.
+  private static <K, V> Operations<MapOperations<K, V>> operations(String name, Class<K> key, Class<V> value, Codec codec) {
+    Class<MapOperations<K, V>> type = (Class<MapOperations<K, V>>) (Class<?>) MapOperations.class;
+    return new Operations<>(name, type, new ValueType.Factory(codec, Map.of("K", key, "V", value)));
+  }
+
+  /** Returns the previous value. */
+  public CompletableFuture<Optional<V>> put(K key, V value) {
+    return map.async(on -> on.put(findable(key), value));
+  }
+
+  /** Adds the key if it is absent. Returns whether it was. */
+  public CompletableFuture<Boolean> putIfAbsent(K key, V value) {
+    return map.async(on -> on.putIfAbsent(findable(key), value));
+  }
+
+  private K findable(K key) {
+    K copy = keys.copy(key);
+    if (!key.equals(copy) || key.hashCode() != copy.hashCode()) {
+      throw new IllegalArgumentException(
+          keys.use() + " needs equals and hashCode; instead of an array, use Bytes or a List");
+    }
+    return key;
+  }
+
+  /** Replaces the value if it equals the expected one, or has the same fields. Returns whether it did. */
+  public CompletableFuture<Boolean> replace(K key, V expected, V value) {
+    return map.async(on -> on.replace(key, expected, value));
+  }
+
+  /** Returns the removed value. */
+  public CompletableFuture<Optional<V>> remove(K key) {
+    return map.async(on -> on.remove(key));
+  }
+
+  public CompletableFuture<Optional<V>> get(K key) {
+    return map.async(on -> on.get(key));
+  }
+
+  public CompletableFuture<Integer> size() {
+    return map.async(MapOperations::size);
+  }
+
+  /** Returns a copy of the map, in the order in which the keys were added. */
+  public CompletableFuture<Map<K, V>> all() {
+    return map.async(MapOperations::all).thenApply(ReplicatedMap::toMap);
+  }
+
+  private static <K, V> Map<K, V> toMap(List<MapOperations.Entry<K, V>> entries) {
+    Map<K, V> copy = new LinkedHashMap<>();
+    entries.forEach(entry -> copy.put(entry.key(), entry.value()));
+    return copy;
+  }
+
+  /**
+   * Registers a listener, which receives all keys, and then each key that has changed with its new value; the value is empty if
+   * the key was removed. Several quick changes of a key can be reported as one. The listener may block, and must not change the
+   * values. It reads the whole map after each change, so use it for small maps, such as settings.
+   */
+  public void addListener(BiConsumer<K, Optional<V>> listener) {
+    Map<K, V> known = new LinkedHashMap<>();
+    map.addListener(
+        () -> {
+          Map<K, V> current = toMap(map.forListener().all());
+          for (K key : List.copyOf(known.keySet())) {
+            if (!current.containsKey(key)) {
+              known.remove(key);
+              listener.accept(key, Optional.empty());
+            }
+          }
+          current.forEach(
+              (key, value) -> {
+                if (Values.difference(value, known.put(key, value)).isPresent()) {
+                  listener.accept(key, Optional.of(value));
+                }
+              });
+        });
+  }
+}

@@ -1,0 +1,21 @@
+package io.balsa.raft.objects;
+
+/**
+ * A replicated object whose state can be saved in snapshots. Its state must depend only on the commands; see
+ * {@code docs/library/replicated-objects.md}.
+ *
+ * @param <S> the saved state: a record, or any other type that the object's {@link Codec} supports. Later versions of a
+ *     record can have more components, which are null, 0 or empty if an older version has saved the state
+ */
+public interface Savable<S> {
+
+  /**
+   * Returns a copy of the state. Must be fast, because no commands run meanwhile. Another thread encodes the copy later,
+   * so it must not change: copy mutable collections, in a way that keeps their order. If the codec can't store the
+   * state whole, the replica stops.
+   */
+  S save();
+
+  /** Replaces the state with a saved one. */
+  void load(S saved);
+}

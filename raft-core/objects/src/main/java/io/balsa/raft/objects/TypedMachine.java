@@ -1,0 +1,253 @@
+package io.balsa.raft.objects;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
+import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.reflect.Type;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Adapts an application's object to a state machine, whose commands and queries are calls of its methods. */
+final class TypedMachine implements StateMachine<Bytes>, SessionListener {
+  /*
+   * Replicas can run different versions, so a failure to decode is never a refusal in apply():
+   *
+   *   the proposing member can't decode the command       validate() refuses it
+   *   it can, but the command uses something with @Since  the version gate refuses it until all can
+   *   the annotation is missing                           the older replicas stop in apply()
+   */
+
+  /** The query whose answer differs after each possible change of the object. */
+  static final Bytes CHANGES = Bytes.EMPTY;
+
+  /** Larger states aren't compared before and after a query, so that tests with much data stay fast. */
+  private static final int COMPARED_BYTES_MAX = 4 * 1024;
+
+  /** Whether the current thread runs a method of an object, which must not call replicated objects. */
+  private static final ThreadLocal<Boolean> IS_IN_METHOD = ThreadLocal.withInitial(() -> false);
+
+  private final Operations<?> operations;
+  private final Savable<Object> object;
+  private final ValueType state;
+  private final int version;
+  private final int versionOfAllCommands;
+
+  /** The number of possible changes so far. Part of the replicated state. */
+  private long changes;
+
+  private boolean isCompared = TypedMachine.class.desiredAssertionStatus();
+
+  private record Invocation(Operation operation, List<Object> arguments, long term) {}
+
+  /** @throws InvalidConfigException if the state of the object can't be replicated */
+  @SuppressWarnings("unchecked") // The codec checks the type of the state.
+  private TypedMachine(Operations<?> operations, Object object, int version, int versionOfAllCommands) {
+    if (!(object instanceof Savable)) {
+      throw new InvalidConfigException(
+          object.getClass()
+              + " must implement Savable, so that its state can be saved in snapshots");
+    }
+    this.operations = operations;
+    this.object = (Savable<Object>) object;
+    this.state = operations.types().of(typeOfState(object.getClass()), "the state of " + operations.name());
+    this.version = version;
+    this.versionOfAllCommands = versionOfAllCommands;
+  }
+
+  /** Returns the factory for a server. Creates one machine at once, so that an unsuitable state is reported to the caller. */
+  static Function<Path, StateMachine<Bytes>> hosting(
+      Operations<?> operations, Supplier<?> initial, int version, int versionOfAllCommands) {
+    if (version < 0) {
+      throw new InvalidConfigException("the version must not be negative, but was " + version);
+    }
+    var unused = new TypedMachine(operations, initial.get(), version, versionOfAllCommands);
+    return directory -> new TypedMachine(operations, initial.get(), version, versionOfAllCommands);
+  }
+
+  /** Throws an {@link IllegalStateException} inside a command or a query. */
+  static void requireOutsideOfMethods(Operation called) {
+    if (IS_IN_METHOD.get()) {
+      throw new IllegalStateException(
+          "a command or a query has called %s, which each replica would repeat. Call the state directly instead"
+              .formatted(called));
+    }
+  }
+
+  private Bytes invoke(Invocation call) {
+    IS_IN_METHOD.set(true);
+    try {
+      return call.operation().invoke(object, call.arguments());
+    } finally {
+      IS_IN_METHOD.set(false);
+    }
+  }
+
+  private static Type typeOfState(Class<?> type) {
+    return Arrays.stream(type.getMethods())
+        .filter(method -> method.getName().equals("save") && method.getParameterCount() == 0)
+        .filter(method -> !method.isBridge())
+        .findFirst()
+        .orElseThrow()
+        .getGenericReturnType();
+  }
+
+  private Operation operation(MethodCall call, boolean isQuery) {
+    Operation operation = operations.get(call.getMethod());
+    if (operation.isQuery() != isQuery) {
+      throw new IllegalArgumentException(operation + " isn't a " + (isQuery ? "query" : "command"));
+    }
+    return operation;
+  }
+
+  private Invocation decode(Bytes encoded, boolean isQuery) {
+    MethodCall call = Envelopes.decode(MethodCall.parser(), encoded);
+    Operation operation = operation(call, isQuery);
+    List<Object> arguments = operation.decodeArguments(call);
+    arguments.replaceAll(each -> Caller.SELF.equals(each) ? new Caller(call.getSession()) : each);
+    return new Invocation(operation, arguments, call.getTerm());
+  }
+
+  @Override
+  public void validate(Bytes command) {
+    int required;
+    try {
+      required = requiredVersion(command);
+    } catch (IllegalArgumentException e) {
+      throw new CommandRefusedException(
+          e.getMessage() + ". If the caller is newer, upgrade the hosts first");
+    }
+    // The gate can't explain that the version wasn't raised, and ignores applications with version 0.
+    if (required > version) {
+      throw new CommandRefusedException(
+          "the command requires version %d, but this host's object has version %d: raise it in ReplicatedObject.hosting"
+              .formatted(required, version));
+    }
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    MethodCall call = Envelopes.decode(MethodCall.parser(), command);
+    return Math.max(versionOfAllCommands, operation(call, false).requiredVersion(call, version));
+  }
+
+  @Override
+  public Bytes apply(EntryId id, Bytes command) {
+    Invocation call;
+    try {
+      call = decode(command, false);
+    } catch (IllegalArgumentException e) {
+      throw unreadable("entry " + id, e);
+    }
+    if (call.term() != 0 && call.term() != id.term()) {
+      throw new CommandRefusedException("the leadership of term " + call.term() + " has ended");
+    }
+    Bytes result = invoke(call);
+    changes++;
+    return result;
+  }
+
+  /** Returns the failure that stops a replica whose code can't read the group's data. */
+  private static InvalidConfigException unreadable(String data, IllegalArgumentException cause) {
+    return new InvalidConfigException(
+        ("this version of the application can't read %s: %s. No data is lost. Start this host with"
+                + " the version that wrote it; to upgrade without stops, mark additions with @Since")
+            .formatted(data, cause.getMessage()));
+  }
+
+  /** If assertions are enabled, as in tests, also checks that the query leaves this replica the same as the others. */
+  @Override
+  public Bytes query(Bytes query) {
+    if (query.equals(CHANGES)) {
+      return Bytes.ofLong(changes);
+    }
+    Invocation call = decode(query, true);
+    Bytes before = isCompared ? state.encode(save()) : Bytes.EMPTY;
+    isCompared &= before.size() <= COMPARED_BYTES_MAX;
+    Bytes result = invoke(call);
+    if (isCompared && Values.difference(save(), state.decode(before)).isPresent()) {
+      throw new IllegalStateException(
+          "the query %s has changed the object, but only on this replica; without @Query, it is a command, which runs on all replicas"
+              .formatted(call.operation()));
+    }
+    return result;
+  }
+
+  @Override
+  public void onSessionEnded(long session) {
+    if (object instanceof SessionListener listener) {
+      listener.onSessionEnded(session);
+      changes++;
+    }
+  }
+
+  private Object save() {
+    try {
+      return object.save();
+    } catch (RuntimeException e) {
+      throw new IllegalStateException(
+          "the method save of the object " + operations.name() + " has failed", e);
+    }
+  }
+
+  @Override
+  public Snapshot capture() {
+    Object saved = save();
+    long savedChanges = changes;
+    return sink -> {
+      sink.writeLong(savedChanges);
+      state.encode(saved).writeTo((OutputStream) sink);
+    };
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
+    changes = snapshot.readLong();
+    Object saved;
+    try {
+      saved = state.decode(Bytes.wrap(snapshot.readAllBytes()));
+    } catch (IllegalArgumentException e) {
+      throw unreadable("the snapshot", e);
+    }
+    object.load(saved);
+  }
+
+  /** Describes a call like {@code finish(7, Caller[session=2])}. */
+  @Override
+  public String describeCommand(Bytes command) {
+    try {
+      Invocation call = decode(command, false);
+      return call.arguments().stream()
+          .map(String::valueOf)
+          .collect(Collectors.joining(", ", call.operation().name() + "(", ")"));
+    } catch (IllegalArgumentException e) {
+      return command + ", which is malformed: " + e.getMessage();
+    }
+  }
+
+  @Override
+  public String describeResult(Bytes command, Bytes result) {
+    return decode(command, false).operation().describeResult(result);
+  }
+
+  @Override
+  public String describeState() {
+    return String.valueOf(object.save());
+  }
+}

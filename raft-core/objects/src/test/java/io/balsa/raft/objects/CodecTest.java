@@ -1,0 +1,320 @@
+package io.balsa.raft.objects;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies;
+import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Field;
+import com.google.protobuf.Option;
+import com.google.protobuf.UnknownFieldSet;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** A value is encoded whole, or refused. */
+@SuppressWarnings("ArrayRecordComponent") // Applications have such records.
+final class CodecTest {
+  enum Color {
+    RED,
+    GREEN,
+    @Since(4)
+    BLUE
+  }
+
+  sealed interface Shape {}
+
+  record Circle(double radius) implements Shape {}
+
+  @Since(3)
+  record Dot() implements Shape {}
+
+  record Key(String name, int number) {
+    public boolean isEmpty() {
+      return name.isEmpty();
+    }
+  }
+
+  record Scalars(
+      Instant at,
+      Duration length,
+      ZonedDateTime local,
+      UUID id,
+      Bytes bytes,
+      BigDecimal price,
+      @Nullable String absent,
+      String empty,
+      Integer zero,
+      char letter,
+      double negativeZero,
+      float tenth,
+      List<Double> special) {}
+
+  record Containers(
+      Optional<Shape> shape,
+      Optional<String> none,
+      List<Shape> shapes,
+      Set<Color> colors,
+      Map<Key, List<Long>> byRecord,
+      Map<Bytes, Set<String>> byBytes,
+      Map<Long, Optional<String>> byNumber) {}
+
+  private static ValueType type(Codec codec, Class<?> type) {
+    return new ValueType.Factory(codec, Map.of()).of(type, "the value");
+  }
+
+  private static ValueType json(Class<?> type) {
+    return type(Codec.json(), type);
+  }
+
+  private static void assertCopied(Codec codec, Object value) {
+    assertThat(type(codec, value.getClass()).copy(value)).isEqualTo(value);
+  }
+
+  @Test
+  void standardTypesNeedNoConfiguration() {
+    assertCopied(
+        Codec.json(),
+        new Scalars(
+            Instant.ofEpochSecond(-1, 123_456_789),
+            Duration.ofNanos(-1),
+            ZonedDateTime.parse("2020-10-25T02:30+01:00[Europe/Berlin]"),
+            new UUID(1, -2),
+            Bytes.ofLong(-1),
+            new BigDecimal("1.500"),
+            null,
+            "",
+            0,
+            'ä',
+            -0.0,
+            0.1f,
+            List.of(Double.NaN, Double.NEGATIVE_INFINITY, Double.MIN_VALUE)));
+    assertCopied(
+        Codec.json(),
+        new Containers(
+            Optional.of(new Dot()),
+            Optional.empty(),
+            List.of(new Circle(1), new Dot()),
+            EnumSet.of(Color.GREEN),
+            Map.of(new Key("a", 1), List.of(Long.MAX_VALUE), new Key("", 0), List.of()),
+            Map.of(Bytes.utf8("k"), Set.of("x", "y", "z")),
+            Map.of(7L, Optional.empty())));
+    assertThat(json(Shape.class).copy(new Circle(2))).isEqualTo(new Circle(2));
+    assertThat(json(byte[].class).copy(new byte[] {1, 2})).containsExactly(1, 2);
+  }
+
+  static class Account {
+    private long balance;
+
+    public String getKind() {
+      return "account";
+    }
+  }
+
+  static final class Savings extends Account {}
+
+  private static Account account(long balance) {
+    Account account = new Account();
+    account.balance = balance;
+    return account;
+  }
+
+  @Test
+  void privateFieldsAreStoredOrRefused() {
+    assertThat(json(Account.class).copy(account(5)).balance).isEqualTo(5);
+    ObjectMapper getters = new ObjectMapper();
+    getters
+        .configOverride(Account.class)
+        .setIgnorals(JsonIgnoreProperties.Value.forIgnoredProperties("kind"));
+    assertThatThrownBy(() -> type(Codec.json(getters), Account.class).encode(account(5)))
+        .hasMessageContaining("can't be stored whole, because the codec changes Account.balance");
+  }
+
+  record Sorted(SortedSet<String> names) {}
+
+  @Test
+  void subclassesAndComparatorsAreRefused() {
+    assertThatThrownBy(() -> json(Account.class).encode(new Savings()))
+        .hasMessageContainingAll("can't be stored whole", "Savings");
+    SortedSet<String> reversed = new TreeSet<>(Comparator.reverseOrder());
+    reversed.add("a");
+    assertThatThrownBy(() -> json(Sorted.class).encode(new Sorted(reversed)))
+        .hasMessageContaining("Sorted.names");
+  }
+
+  record Open(List<Runnable> tasks) {}
+
+  record Keyed(Map<Account, String> owners) {}
+
+  static final class Frozen {
+    final int number;
+
+    Frozen(int first, int second) {
+      number = first + second;
+    }
+  }
+
+  @Test
+  void unreadableTypesAreRefusedBeforeTheirFirstValue() {
+    for (Class<?> type : List.of(Object.class, Open.class, Keyed.class, Frozen.class)) {
+      assertThatThrownBy(() -> json(type)).isInstanceOf(InvalidConfigException.class);
+    }
+    ObjectMapper typing =
+        new ObjectMapper().activateDefaultTyping(LaissezFaireSubTypeValidator.instance);
+    assertThatThrownBy(() -> Codec.json(typing)).hasMessageContaining("default typing");
+  }
+
+  record Tables(Set<String> set, Map<String, Integer> map) {}
+
+  @Test
+  void orderIsKeptOrIsTheSameInAllProcesses() {
+    Tables linked = new Tables(new LinkedHashSet<>(), new LinkedHashMap<>());
+    Tables small = new Tables(new HashSet<>(1), new HashMap<>(1));
+    Tables large = new Tables(new HashSet<>(4096), new HashMap<>(4096));
+    for (Tables tables : List.of(linked, small, large)) {
+      for (String name : List.of("pear", "apple", "quince", "fig")) {
+        tables.set().add(name);
+        tables.map().put(name, 1);
+      }
+    }
+    ValueType type = json(Tables.class);
+    assertThat(type.copy(linked).set()).containsExactly("pear", "apple", "quince", "fig");
+    assertThat(type.copy(linked).map()).containsExactlyEntriesOf(linked.map());
+    assertThat(type.encode(small)).isEqualTo(type.encode(large));
+    assertThat(type.copy(small).set()).containsExactly("apple", "fig", "pear", "quince");
+  }
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Old(long orderId) {}
+
+  record New(
+      long orderId,
+      @Since(2) @Nullable String coupon,
+      @Since(2) int rank,
+      @Since(2) List<Shape> shapes,
+      @Since(2) Optional<Color> color) {}
+
+  private static final New WITHOUT_ADDITIONS = new New(1, null, 0, List.of(), Optional.empty());
+
+  @Test
+  void olderTypeReadsAValueUnlessItWouldDropAField() {
+    ObjectMapper lenient =
+        new ObjectMapper()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
+    for (Codec codec : List.of(Codec.json(), Codec.json(lenient), Codec.protobuf())) {
+      ValueType older = type(codec, Old.class);
+      ValueType newer = type(codec, New.class);
+      assertThat(older.decode(newer.encode(WITHOUT_ADDITIONS))).isEqualTo(new Old(1));
+      assertThat(newer.decode(older.encode(new Old(1)))).isEqualTo(WITHOUT_ADDITIONS);
+      Bytes withCoupon = newer.encode(new New(1, "", 0, List.of(), Optional.empty()));
+      assertThatThrownBy(() -> older.decode(withCoupon)).hasMessageContaining("coupon");
+    }
+    assertThat(type(Codec.json(lenient), Old.class).encode(new Old(1)).toUtf8())
+        .contains("order_id");
+    assertThat(lenient.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)).isFalse();
+  }
+
+  record Parcel(@JsonIgnoreProperties(ignoreUnknown = true) Key key) {}
+
+  @Test
+  void propertyCannotIgnoreUnknownFields() {
+    Bytes newer = Bytes.utf8("{\"key\":{\"name\":\"a\",\"weight\":1}}");
+    assertThatThrownBy(() -> json(Parcel.class).decode(newer)).hasMessageContaining("weight");
+  }
+
+  record Chain(@Nullable Chain next, @Since(2) int weight) {}
+
+  /** Returns the version that a member requires for the value, whichever encoder has written it. */
+  private static int requiredVersion(String json) {
+    ReplicatedObjects member = new ReplicatedObjects();
+    member.setVersion(2);
+    var unused = member.addMap("map", Long.class, Chain.class);
+    MethodCall.Builder call =
+        MethodCall.newBuilder()
+            .setMethod("put/2")
+            .addArguments(ByteString.copyFromUtf8("1"))
+            .addArguments(ByteString.copyFromUtf8(json));
+    Bytes command = ObjectsMachine.encodeCommand("map", Envelopes.encode(call));
+    member.machine().validate(command);
+    return member.machine().requiredVersion(command);
+  }
+
+  @Test
+  void commandThatWouldStopAReplicaLaterIsKeptOutOfTheLog() {
+    assertThat(requiredVersion("{\"next\":{}}")).isZero();
+    assertThat(requiredVersion("{\"weight\":0}")).isEqualTo(2);
+    assertThatThrownBy(() -> requiredVersion("{\"next\":".repeat(200) + "{}" + "}".repeat(200)))
+        .hasMessageContaining("more than 100 levels");
+  }
+
+  @Test
+  void valueRequiresTheVersionOfWhatItUses() {
+    assertThat(Values.version(WITHOUT_ADDITIONS)).isZero();
+    assertThat(Values.version(Map.of("a", new New(1, null, 1, List.of(), Optional.empty()))))
+        .isEqualTo(2);
+    assertThat(Values.version(new New(1, null, 0, List.of(new Dot()), Optional.empty())))
+        .isEqualTo(3);
+    assertThat(Values.version(new New(1, null, 0, List.of(), Optional.of(Color.BLUE))))
+        .isEqualTo(4);
+  }
+
+  record Messages(List<Field> fields, Optional<Field> first) {}
+
+  @Test
+  void protobufMessagesAreBinaryAndMustBeKnown() {
+    Field known = Field.newBuilder().setName("id").setKind(Field.Kind.TYPE_BOOL).build();
+    assertThat(type(Codec.protobuf(), Field.class).encode(known))
+        .isEqualTo(Bytes.wrap(known.toByteArray()));
+    assertCopied(Codec.protobuf(), new Messages(List.of(known), Optional.of(known)));
+    UnknownFieldSet unknown =
+        UnknownFieldSet.newBuilder()
+            .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+            .build();
+    for (Field newer :
+        List.of(
+            known.toBuilder().addOptions(Option.newBuilder().setUnknownFields(unknown)).build(),
+            known.toBuilder().setKindValue(99).build())) {
+      Bytes encoded = Bytes.wrap(newer.toByteArray());
+      assertThatThrownBy(() -> type(Codec.protobuf(), Field.class).decode(encoded))
+          .hasMessageContaining("99");
+    }
+    assertThatThrownBy(() -> json(Field.class)).isInstanceOf(InvalidConfigException.class);
+  }
+
+  record Blob(byte[] content) {}
+
+  @Test
+  void mapsCompareContents() {
+    ReplicatedMap<Blob, Long> map = new ReplicatedObjects().addMap("map", Blob.class, Long.class);
+    assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L))
+        .hasMessageContaining("needs equals");
+    MapState<String, Blob> state = new MapState<>();
+    assertThat(state.putIfAbsent("a", new Blob(new byte[1]))).isTrue();
+    assertThat(state.replace("a", new Blob(new byte[2]), new Blob(new byte[3]))).isFalse();
+    assertThat(state.replace("a", new Blob(new byte[1]), new Blob(new byte[3]))).isTrue();
+  }
+}

@@ -1,0 +1,149 @@
+package io.balsa.raft.server;
+
+import io.balsa.raft.server.wire.LocksWire.Request;
+import io.balsa.raft.session.SessionException;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The holds and leases of one process, on a server or a client. Thread-safe; no method blocks. */
+final class LockClient {
+  private static final int HOLDS_MAX = 1 << 20;
+
+  final RaftGroup group;
+  final LockClock clock;
+  final Map<FencedLock.Owner, FencedLock.Entry> entries = new ConcurrentHashMap<>();
+
+  /** The holds that aren't released yet, in any state. */
+  private final Set<LockHold> holds = Collections.synchronizedSet(new LinkedHashSet<>());
+
+  /** By TTL. Used only on the lane of the clock. */
+  private final Map<Duration, LockLease> leases = new HashMap<>();
+
+  private final AtomicLong lastNumber = new AtomicLong();
+  private volatile boolean isClosed;
+
+  LockClient(RaftGroup group) {
+    this.group = group;
+    this.clock = new LockClock(group.client().runtime());
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Asks for a permit. If the timeout passes, {@link LockHold#acquired} is cancelled. */
+  LockHold request(Request.Builder request, Duration ttl, Duration timeout) {
+    
+    LockHold hold =
+        new LockHold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
+    holds.add(hold);
+    var unusedRemoval = hold.released.thenRun(() -> holds.remove(hold));
+    if (isClosed || holds.size() > HOLDS_MAX) {
+      hold.released.complete(null);
+      hold.end(
+          isClosed
+              ? closed()
+              : new IllegalStateException(
+                  "%s wasn't acquired, because this process already has %s holders and waiters; release some"
+                      .formatted(request.getName(), HOLDS_MAX)));
+      return hold;
+    }
+    clock.execute(() -> start(hold));
+    var unused =
+        hold.acquired.whenComplete(
+            (delivered, failure) -> {
+              if (delivered != hold) {
+                hold.close();
+              }
+            });
+    return hold;
+  }
+
+  private void start(LockHold hold) {
+    if (hold.isEnded()) { // Its release may have come first.
+      return;
+    }
+    leaseOf(hold).request(hold);
+    if (!hold.timeout.equals(LockHold.NO_TIMEOUT)) {
+      long remaining = hold.remainingNanos();
+      long answerNanos = LockLease.trustNanos(hold.ttl) / 4;
+      if (remaining > 0 && remaining < answerNanos) {
+        unless(hold.acquired, remaining, () -> leaseOf(hold).onTimeout(hold));
+      }
+      unless(
+          hold.acquired,
+          Math.max(remaining, answerNanos),
+          () -> callback(() -> hold.acquired.cancel(false)));
+    }
+  }
+
+  private LockLease leaseOf(LockHold hold) {
+    return leases.computeIfAbsent(
+        hold.ttl,
+        ttl ->
+            new LockLease(
+                group,
+                clock,
+                ttl,
+                waiters -> {
+                  leases.remove(ttl);
+                  waiters.forEach(waiter -> leaseOf(waiter).request(waiter));
+                }));
+  }
+
+  /** Releases a hold after a TTL, in case a callback of its loss blocks or the group doesn't answer. */
+  void limitRelease(LockHold hold) {
+    unless(
+        hold.released,
+        LockLease.trustNanos(hold.ttl),
+        () -> {
+          release(hold);
+          callback(() -> hold.released.complete(null));
+        });
+  }
+
+  void release(LockHold hold) {
+    clock.execute(() -> leaseOf(hold).release(hold));
+  }
+
+  /** Runs the task after the delay, unless the future completes first. */
+  private void unless(CompletableFuture<?> future, long nanos, Runnable task) {
+    RaftRuntime.Timer timer = clock.after(nanos, task);
+    var unused = future.whenComplete((result, failure) -> timer.cancel());
+  }
+
+  
+
+  private void callback(Runnable task) {
+    clock.callbacks.execute(task);
+  }
+
+  /** Ends all holds, and refuses new ones. The future completes when the holds are released. */
+  CompletableFuture<Void> close() {
+    isClosed = true;
+    List<LockHold> all = List.copyOf(holds);
+    all.forEach(hold -> hold.end(closed()));
+    return CompletableFuture.allOf(
+        all.stream().map(hold -> hold.released).toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Like {@link #close}, but leaves the leases to expire, and ends the timers. */
+  void abandon() {
+    var unused = close();
+    clock.stop();
+    List.copyOf(holds).forEach(hold -> hold.released.complete(null));
+  }
+
+  private static SessionException closed() {
+    return new SessionException(SessionException.Reason.CLOSED, false);
+  }
+}
