@@ -12,10 +12,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Field;
 import com.google.protobuf.Option;
 import com.google.protobuf.UnknownFieldSet;
+import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.spi.StateMachine;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -250,17 +254,15 @@ final class CodecTest {
 
   /** Returns the version that a member requires for the value, whichever encoder has written it. */
   private static int requiredVersion(String json) {
-    ReplicatedObjects member = new ReplicatedObjects();
-    member.setVersion(2);
-    var unused = member.addMap("map", Long.class, Chain.class);
+    StateMachine<Bytes> member = ReplicatedMap.hosting(Long.class, Chain.class, Codec.json(), 2).apply(Path.of(""));
     MethodCall.Builder call =
         MethodCall.newBuilder()
             .setMethod("put/2")
             .addArguments(ByteString.copyFromUtf8("1"))
             .addArguments(ByteString.copyFromUtf8(json));
-    Bytes command = ObjectsMachine.encodeCommand("map", Envelopes.encode(call));
-    member.machine().validate(command);
-    return member.machine().requiredVersion(command);
+    Bytes command = Envelopes.encode(call);
+    member.validate(command);
+    return member.requiredVersion(command);
   }
 
   @Test
@@ -309,9 +311,10 @@ final class CodecTest {
 
   @Test
   void mapsCompareContents() {
-    ReplicatedMap<Blob, Long> map = new ReplicatedObjects().addMap("map", Blob.class, Long.class);
-    assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L))
-        .hasMessageContaining("needs equals");
+    try (RaftClient client = RaftClient.builder("n0").network(new MemoryNetwork()).connect()) {
+      ReplicatedMap<Blob, Long> map = ReplicatedMap.of(client.group("map"), Blob.class, Long.class);
+      assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L)).hasMessageContaining("needs equals");
+    }
     MapState<String, Blob> state = new MapState<>();
     assertThat(state.putIfAbsent("a", new Blob(new byte[1]))).isTrue();
     assertThat(state.replace("a", new Blob(new byte[2]), new Blob(new byte[3]))).isFalse();

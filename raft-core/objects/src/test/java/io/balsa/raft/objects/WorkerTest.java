@@ -6,33 +6,59 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import io.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Tasks that run whenever a replicated object has work for them. */
+/** Tasks that run whenever a replicated object has work for them. Each test has a new group on a shared server. */
 @Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class WorkerTest {
+  /** A session doesn't keep a result of this size. */
+  private static final int LARGE = (1 << 20) + 1;
 
   interface Queue {
     void add(int count);
 
-    Optional<Integer> take();
+    Optional<Integer> take(Caller worker);
+
+    /** Takes a job, and returns a result that the session doesn't keep. */
+    String takeLarge(Caller worker);
+
+    /** Calls another replicated object. */
+    void forward();
 
     @Query
     int waiting();
@@ -40,11 +66,18 @@ final class WorkerTest {
     /** Returns how often {@link #take} was called. */
     @Query
     int calls();
+
+    /** Returns the sessions that have taken jobs. */
+    @Query
+    List<Long> workers();
   }
 
-  private static class QueueState implements Queue, Savable<List<Integer>> {
+  record State(int waiting, int calls, List<Long> workers) {}
+
+  private final class QueueState implements Queue, Savable<State>, SessionListener {
     private int waiting;
     private int calls;
+    private List<Long> workers = new ArrayList<>();
 
     @Override
     public void add(int count) {
@@ -52,9 +85,23 @@ final class WorkerTest {
     }
 
     @Override
-    public Optional<Integer> take() {
+    public Optional<Integer> take(Caller worker) {
       calls++;
-      return waiting == 0 ? Optional.empty() : Optional.of(waiting--);
+      if (waiting == 0) {
+        return Optional.empty();
+      }
+      workers.add(worker.session());
+      return Optional.of(waiting--);
+    }
+
+    @Override
+    public String takeLarge(Caller worker) {
+      return take(worker).map(job -> "x".repeat(LARGE)).orElse("");
+    }
+
+    @Override
+    public void forward() {
+      var unused = queue.runAsync(other -> other.add(1));
     }
 
     @Override
@@ -68,224 +115,178 @@ final class WorkerTest {
     }
 
     @Override
-    public List<Integer> save() {
-      return List.of(waiting, calls);
+    public List<Long> workers() {
+      return workers;
     }
 
     @Override
-    public void load(List<Integer> saved) {
-      waiting = saved.get(0);
-      calls = saved.get(1);
+    public void onSessionEnded(long session) {
+      waiting += Collections.frequency(workers, session);
+      workers.removeIf(worker -> worker == session);
+    }
+
+    @Override
+    public State save() {
+      return new State(waiting, calls, List.copyOf(workers));
+    }
+
+    @Override
+    public void load(State saved) {
+      waiting = saved.waiting();
+      calls = saved.calls();
+      workers = new ArrayList<>(saved.workers());
     }
   }
 
-  private static final class Process {
-    final ReplicatedObjects objects = new ReplicatedObjects();
-    final ReplicatedObject<Queue> queue = objects.add("queue", Queue.class, new QueueState());
+  private final Map<String, RaftNode<?>> nodes = new ConcurrentHashMap<>();
+  private final AtomicBoolean isCut = new AtomicBoolean();
+  private final AtomicBoolean losesLargeResponse = new AtomicBoolean();
+  private BlockingQueue<Object> done;
+  private MemoryCluster cluster;
+  private RaftServer server;
+  private String group;
+  private RaftClient client;
+
+  /** The object of the client, which has a short timeout, and the same object of the server. */
+  private ReplicatedObject<Queue> queue;
+
+  private Queue onServer;
+
+  @BeforeAll
+  void start(@TempDir Path dir) {
+    var machines = ReplicatedObject.hosting(Queue.class, QueueState::new);
+    cluster = new MemoryCluster(1, dir, builder -> builder.groups((name, path) -> machines.apply(path)).onOpen(nodes::put));
+    server = cluster.server(0);
+  }
+
+  @BeforeEach
+  void createGroup() {
+    group = "queue" + nodes.size();
+    server.admin().createGroup(group);
+    isCut.set(false);
+    done = new LinkedBlockingQueue<>();
+    client = cluster.client(this::withFaults).timeout(Duration.ofMillis(500)).connect();
+    queue = ReplicatedObject.of(client.group(group), Queue.class);
+    onServer = ReplicatedObject.of(server.group(group), Queue.class).sync();
+    assertThat(onServer.waiting()).isZero();
+  }
+
+  private Transport.Dialer withFaults(Transport.Dialer dialer) {
+    return (host, request, timeout) ->
+        isCut.get()
+            ? CompletableFuture.failedFuture(new ConnectException("cut"))
+            : dialer
+                .request(host, request, timeout)
+                .thenCompose(
+                    response ->
+                        response.size() > LARGE && losesLargeResponse.getAndSet(false)
+                            ? CompletableFuture.failedFuture(new IOException("lost"))
+                            : CompletableFuture.completedFuture(response));
+  }
+
+  @AfterEach
+  void closeClient() {
+    client.close();
+  }
+
+  @AfterAll
+  void stop() {
+    cluster.close();
+  }
+
+  private static boolean hasWork(Queue jobs) {
+    return jobs.waiting() > 0;
+  }
+
+  private void take(Queue jobs) {
+    jobs.take(Caller.SELF).ifPresent(done::add);
   }
 
   @Test
-  void workersOfAllNodesShareTheWorkAndThenWait() throws Exception {
-    List<Process> processes = Stream.generate(Process::new).limit(3).toList();
-    BlockingQueue<Integer> done = new LinkedBlockingQueue<>();
-    try (MemoryGroup<SessionResult<Bytes>> group =
-        new MemoryGroup<>(processes.stream().map(process -> process.objects).toList())) {
-      for (int i = 0; i < processes.size(); i++) {
-        Process process = processes.get(i);
-        assertThatThrownBy(() -> process.queue.whenever(queue -> true, Queue::take))
-            .isInstanceOf(IllegalStateException.class);
-        process.objects.connect(group.node(i)).join();
-        process.queue.whenever(
-            queue -> queue.waiting() > 0, queue -> queue.take().ifPresent(done::add));
-      }
-      Queue queue = processes.get(0).queue.sync();
-      queue.add(10);
-      for (int i = 0; i < 10; i++) {
-        assertThat(done.poll(60, TimeUnit.SECONDS)).isNotNull();
-      }
-      // Each command takes a round trip, in which a worker that isn't idle would call take again.
-      IntStream.range(0, 50).forEach(i -> queue.add(0));
-      assertThat(queue.calls()).isBetween(10, 30);
-      assertThat(done).isEmpty();
+  void workersOfServersAndClientsShareTheWorkAndThenWait() throws Exception {
+    queue.whenever(WorkerTest::hasWork, this::take);
+    BlockingQueue<Object> own = done; // The server's worker outlives this test.
+    ReplicatedObject.of(server.group(group), Queue.class)
+        .whenever(WorkerTest::hasWork, jobs -> jobs.take(Caller.SELF).ifPresent(own::add));
+    onServer.add(10);
+    for (int i = 0; i < 10; i++) {
+      assertThat(done.take()).isNotNull();
     }
-  }
-
-  /** Connects a process with each node. */
-  private static void connect(List<Process> processes, MemoryGroup<SessionResult<Bytes>> group) {
-    for (int i = 0; i < processes.size(); i++) {
-      processes.get(i).objects.connect(group.node(i)).join();
-    }
-  }
-
-  private static int leader(MemoryGroup<SessionResult<Bytes>> group) {
-    return Integer.parseInt(group.leader().status().self().value().substring(1));
+    // Each command takes a round trip, in which a worker that isn't idle would call take again.
+    IntStream.range(0, 50).forEach(i -> onServer.add(0));
+    assertThat(onServer.calls()).isBetween(10, 20);
+    assertThat(done).isEmpty();
   }
 
   @Test
-  void newJobCausesOneCommandOfAllIdleWorkersOfANode() throws Exception {
-    Process process = new Process();
-    BlockingQueue<Integer> done = new LinkedBlockingQueue<>();
-    AtomicInteger checks = new AtomicInteger();
-    try (MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(process.objects))) {
-      process.objects.connect(group.node(0)).join();
-      for (int i = 0; i < 8; i++) {
-        process.queue.whenever(
-            queue -> {
-              checks.incrementAndGet();
-              return queue.waiting() > 0;
-            },
-            queue -> queue.take().ifPresent(done::add));
-      }
-      for (int i = 0; i < 20; i++) {
-        process.queue.sync().add(1);
-        assertThat(done.poll(60, TimeUnit.SECONDS)).isEqualTo(1);
-      }
-      assertThat(checks).hasValueGreaterThan(20);
-      // On a busy machine, some turns end too early. Without turns, there are about 140 calls.
-      assertThat(process.queue.sync().calls()).isBetween(20, 70);
+  void newJobCausesOneCommandOfAllIdleWorkers() throws Exception {
+    IntStream.range(0, 8).forEach(i -> queue.whenever(WorkerTest::hasWork, this::take));
+    for (int i = 0; i < 20; i++) {
+      onServer.add(1);
+      assertThat(done.take()).isEqualTo(1);
     }
+    // On a busy machine, some turns end too early. Without turns, there are about 140 calls.
+    assertThat(onServer.calls()).isBetween(20, 70);
   }
 
   @Test
   void workerKnowsItsJobAfterAnOutageThatIsLongerThanTheTimeout() throws Exception {
-    List<Process> processes = Stream.generate(Process::new).limit(3).toList();
-    BlockingQueue<Integer> done = new LinkedBlockingQueue<>();
-    CountDownLatch isCut = new CountDownLatch(1);
-    try (MemoryGroup<SessionResult<Bytes>> group =
-        new MemoryGroup<>(processes.stream().map(process -> process.objects).toList())) {
-      connect(processes, group);
-      Process process = processes.get(leader(group));
-      process.queue.whenever(
-          queue -> queue.waiting() > 0,
-          queue -> {
-            isCut.await();
-            queue.take().ifPresent(done::add);
-          });
-      process.queue.sync().add(1);
-      process.objects.setTimeout(Duration.ofMillis(300));
-      IntStream.range(0, 3).forEach(i -> group.network().isolate(NodeId.of("n" + i)));
-      isCut.countDown();
-      assertThatThrownBy(() -> process.queue.sync().add(0))
-          .isInstanceOf(CallTimeoutException.class);
-      group.network().heal();
-      assertThat(done.poll(30, TimeUnit.SECONDS)).isEqualTo(1);
+    onServer.add(1);
+    queue.whenever(
+        WorkerTest::hasWork,
+        jobs -> {
+          isCut.set(true);
+          done.add("cut");
+          try {
+            take(jobs);
+          } catch (SessionException e) {
+            done.add(e);
+          }
+        });
+    assertThat(done.take()).isEqualTo("cut");
+    for (int i = 0; i < 2; i++) {
+      assertThatThrownBy(() -> queue.sync().add(0)).hasMessageContaining("timed out");
     }
+    isCut.set(false);
+    assertThat(done.take()).isEqualTo(1);
   }
 
   @Test
-  void callOfWorkerFailsWhenItsNodeIsClosedWithoutMajority() throws Exception {
-    List<Process> processes = Stream.generate(Process::new).limit(3).toList();
-    CountDownLatch isAlone = new CountDownLatch(1);
-    CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    try (MemoryGroup<SessionResult<Bytes>> group =
-        new MemoryGroup<>(processes.stream().map(process -> process.objects).toList())) {
-      connect(processes, group);
-      Process last = processes.get(2);
-      last.queue.whenever(
-          queue -> queue.waiting() > 0,
-          queue -> {
-            isAlone.await();
-            try {
-              queue.take();
-            } catch (RuntimeException e) {
-              failure.complete(e);
-              throw e;
-            }
-          });
-      last.queue.sync().add(1);
-      group.node(0).close();
-      group.node(1).close();
-      isAlone.countDown();
-    }
-    // An interrupted call would fail with a CancellationException.
-    assertThat(failure.join())
-        .isInstanceOfSatisfying(
-            SessionException.class,
-            ended -> assertThat(ended.reason()).isEqualTo(SessionException.Reason.CLOSED));
+  void jobWhoseResultWasLostIsTakenAgain() throws Exception {
+    losesLargeResponse.set(true);
+    onServer.add(1);
+    queue.whenever(WorkerTest::hasWork, jobs -> done.add(jobs.takeLarge(Caller.SELF).length()));
+    assertThat(done.poll(30, TimeUnit.SECONDS)).isEqualTo(LARGE);
+    assertThat(onServer.calls()).isEqualTo(2);
   }
 
   /** Otherwise, the task could finish work that another process has taken over. */
   @Test
   void taskCannotContinueInTheNextSession() throws Exception {
-    Process process = new Process();
-    CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    try (MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(process.objects))) {
-      process.objects.connect(group.node(0)).join();
-      process.queue.whenever(
-          queue -> queue.waiting() > 0,
-          queue -> {
-            if (queue.take().orElseThrow() == 1) {
-              return;
-            }
-            long first = process.objects.connection().session().join().id();
-            process
-                .objects
-                .connection()
-                .endSession(process.objects.connection().session().join().id());
-            while (process.objects.connection().session().join().id() == first) {
-              Thread.onSpinWait();
-            }
-            try {
-              queue.add(7);
-            } catch (SessionException e) {
-              failure.complete(e);
-            }
-          });
-      process.queue.sync().add(2);
-      assertThat(failure.join())
-          .isInstanceOfSatisfying(
-              SessionException.class, ended -> assertThat(ended.mayBeApplied()).isFalse());
-      assertThat(process.queue.sync().waiting()).isLessThan(7);
-    }
+    onServer.add(1);
+    queue.whenever(
+        jobs -> jobs.calls() == 0,
+        jobs -> {
+          assertThat(jobs.take(Caller.SELF)).isPresent();
+          Bytes closing = SessionStateMachine.closing(onServer.workers().get(0));
+          var unused = Objects.requireNonNull(nodes.get(group)).propose(closing).join();
+          try {
+            jobs.add(7);
+            done.add("continued");
+          } catch (SessionException e) {
+            done.add(e.mayBeApplied());
+          }
+        });
+    assertThat(done.take()).isEqualTo(false);
+    assertThat(onServer.waiting()).isOne();
   }
 
   /** Each replica would call the other command. */
   @Test
-  void commandCannotCallReplicatedObjects() throws Exception {
-    ReplicatedObjects objects = new ReplicatedObjects();
-    CompletableFuture<ReplicatedObject<Queue>> itself = new CompletableFuture<>();
-    ReplicatedObject<Queue> queue =
-        objects.add(
-            "queue",
-            Queue.class,
-            new QueueState() {
-              @Override
-              public void add(int count) {
-                super.add(count);
-                itself.join().runAsync(other -> other.add(1)).join();
-              }
-            });
-    itself.complete(queue);
-    try (MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(objects))) {
-      objects.connect(group.node(0)).join();
-      assertThatThrownBy(() -> queue.sync().add(1))
-          .isInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("has called queue.add");
-      assertThat(queue.sync().waiting()).isEqualTo(1);
-    }
-  }
-
-  @Test
-  void leaderWaitsForWork() throws Exception {
-    Process process = new Process();
-    BlockingQueue<Integer> done = new LinkedBlockingQueue<>();
-    CompletableFuture<Boolean> last = new CompletableFuture<>();
-    try (MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(process.objects))) {
-      process.objects.connect(group.node(0)).join();
-      LeaderTask.whileLeader(
-          group.node(0),
-          term -> {
-            while (process.queue.await(term, queue -> queue.waiting() > 0)) {
-              done.add(process.queue.during(term).take().orElseThrow());
-            }
-            last.complete(term.isCurrent());
-          });
-      process.queue.sync().add(2);
-      assertThat(done.take() + done.take()).isEqualTo(3);
-      process.queue.sync().add(1);
-      assertThat(done.take()).isEqualTo(1);
-    }
-    assertThat(last.join()).isFalse();
+  void commandCannotCallReplicatedObjects() {
+    assertThatThrownBy(onServer::forward)
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("has called " + group + ".add");
   }
 
   /** If the pause grew with each failure, a job that always fails would delay all others. */
@@ -297,20 +298,17 @@ final class WorkerTest {
         new AppenderBase<>() {
           @Override
           protected void append(ILoggingEvent event) {
-            if (event.getFormattedMessage().startsWith("balsa-worker-failing-")) {
+            if (event.getFormattedMessage().startsWith("balsa-worker-" + group)) {
               warnings.add(event.getFormattedMessage());
             }
           }
         };
     appender.start();
     logger.addAppender(appender);
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedObject<Queue> failing = objects.add("failing", Queue.class, new QueueState());
-    try (MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(objects))) {
-      objects.connect(group.node(0)).join();
-      failing.whenever(
-          queue -> true,
-          queue -> {
+    try {
+      queue.whenever(
+          jobs -> true,
+          jobs -> {
             throw new IllegalStateException("always fails");
           });
       assertThat(List.of(warnings.take(), warnings.take()))
@@ -321,29 +319,35 @@ final class WorkerTest {
   }
 
   @Test
-  void failedTaskStartsAgainAndRunningTaskCanFinish() throws Exception {
-    Process process = new Process();
-    CountDownLatch isClosing = new CountDownLatch(1);
-    CompletableFuture<Integer> last = new CompletableFuture<>();
-    MemoryGroup<SessionResult<Bytes>> group = new MemoryGroup<>(List.of(process.objects));
-    try (group) {
-      process.objects.connect(group.node(0)).join();
-      CountDownLatch isRunning = new CountDownLatch(1);
-      process.queue.whenever(
-          queue -> queue.waiting() > 0,
-          queue -> {
-            if (queue.take().orElseThrow() == 2) {
-              throw new IllegalStateException("the first attempt fails");
-            }
-            isRunning.countDown();
-            isClosing.await();
-            queue.add(5);
-            last.complete(queue.waiting());
-          });
-      process.queue.sync().add(2);
-      isRunning.await();
-      group.node(0).beforeClose(isClosing::countDown);
-    }
-    assertThat(last).isCompletedWithValue(5);
+  void closeLetsTheTaskFinishWithItsLockAndThenEndsTheSession() throws Exception {
+    onServer.add(1);
+    queue.whenever(
+        WorkerTest::hasWork,
+        jobs -> {
+          LockHold hold = client.locks().acquire(group).join();
+          take(jobs);
+          client.closing().join();
+          jobs.add(5);
+          done.add(hold.isValid());
+        });
+    assertThat(done.take()).isEqualTo(1);
+
+    client.close();
+    assertThat(done).containsExactly(true);
+    assertThat(onServer.waiting()).isEqualTo(6);
+  }
+
+  @Test
+  void closeDoesNotWaitForAConditionWithoutAnAnswer() throws Exception {
+    queue.whenever(
+        jobs -> {
+          isCut.set(true);
+          done.add(Thread.currentThread());
+          return hasWork(jobs);
+        },
+        this::take);
+    Thread worker = (Thread) done.take();
+    assertThat(CompletableFuture.runAsync(client::close)).succeedsWithin(Duration.ofSeconds(5));
+    worker.join();
   }
 }

@@ -34,7 +34,7 @@ public final class RaftMeters implements MeterBinder {
     this.tags = Tags.of("node", node.status().self().toString(), "group", group);
   }
 
-  /** Registers the metrics, and removes the gauges when the node stops. A node reports its measurements only to the latest registry. */
+  /** Registers the metrics, and removes the gauges when the node is closed. A node reports its measurements only to the latest registry. */
   @Override
   public void bindTo(MeterRegistry registry) {
     gauge(registry, "leader", "1 if this node is the leader", s -> s.isLeader() ? 1 : 0);
@@ -67,7 +67,7 @@ public final class RaftMeters implements MeterBinder {
         NodeStatus::queuedBytes);
     bindLag(registry);
     node.setMetrics(new Recorder(registry, tags));
-    var unused = node.stopped().whenComplete((done, failure) -> removeGauges(registry));
+    node.beforeClose(() -> removeGauges(registry)); // They would hide those of the group's next replica.
   }
 
   private void removeGauges(MeterRegistry registry) {

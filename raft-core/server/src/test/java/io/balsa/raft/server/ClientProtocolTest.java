@@ -6,29 +6,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.balsa.raft.Outcome;
+import io.balsa.raft.memory.MemoryNetwork;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.Rank;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.server.wire.ClientWire.WireSessionResult;
-import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import io.balsa.raft.spi.Transport;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The messages of clients, also between different versions. */
 final class ClientProtocolTest {
@@ -39,17 +38,21 @@ final class ClientProtocolTest {
 
   /** Encodes and decodes each message. Needs only the JDK, Balsa and protobuf. */
   public static final class RoundTrip implements Runnable {
+    static Request decode(Bytes encoded) {
+      return Request.of(Protobuf.decode(WireRequest.parser(), encoded));
+    }
+
     @Override
     public void run() {
-      Request request = new Request(Kind.PROPOSE, -1, GroupId.HOST, 7, Bytes.utf8("command"));
-      SessionResult<Long> result = new SessionResult.Applied<>(3, 4L);
-      Bytes body = SessionCodec.encode(result, ResultCodec.LONG);
+      Request request = new Request(Kind.LOCAL, "group", 7, Bytes.utf8("query"), Duration.ofSeconds(1), Bytes.utf8("known"));
+      SessionResult<Bytes> result = new SessionResult.Applied<>(3, Bytes.ofLong(4));
+      Bytes body = SessionCodec.encode(result);
       var committed = new Outcome.Committed<>(new EntryId(1, 2), body);
       Response response = new Response(Rank.LEADER, -1, committed);
       Bytes limits = SessionCodec.encodeLimits(SessionLimits.DEFAULT);
-      if (!Request.decode(request.encode()).equals(request)
+      if (!decode(request.encode(-1)).equals(request)
           || !Response.decode(response.encode()).equals(response)
-          || !SessionCodec.decode(body, ResultCodec.LONG).equals(Optional.of(result))
+          || !SessionCodec.decode(body).equals(Optional.of(result))
           || !SessionCodec.decodeLimits(limits).equals(SessionLimits.DEFAULT)) {
         throw new AssertionError("a message has changed");
       }
@@ -85,9 +88,9 @@ final class ClientProtocolTest {
 
   @Test
   void everySessionResultSurvives() {
-    List<SessionResult<String>> results =
+    List<SessionResult<Bytes>> results =
         List.of(
-            new SessionResult.Applied<>(1, ""),
+            new SessionResult.Applied<>(1, Bytes.EMPTY),
             new SessionResult.Refused<>(2, ""),
             new SessionResult.SessionUpdated<>(3, 0),
             new SessionResult.ResultEvicted<>(4),
@@ -96,9 +99,9 @@ final class ClientProtocolTest {
             new SessionResult.TooManyPending<>(7),
             new SessionResult.InvalidCommand<>(8));
     assertThat(results).hasSameSizeAs(SessionResult.class.getPermittedSubclasses());
-    for (SessionResult<String> result : results) {
-      Bytes encoded = SessionCodec.encode(result, ResultCodec.UTF8);
-      assertThat(SessionCodec.decode(encoded, ResultCodec.UTF8)).contains(result);
+    for (SessionResult<Bytes> result : results) {
+      Bytes encoded = SessionCodec.encode(result);
+      assertThat(SessionCodec.decode(encoded)).contains(result);
     }
   }
 
@@ -113,33 +116,33 @@ final class ClientProtocolTest {
         .isInstanceOf(Outcome.Unknown.class);
 
     Bytes newResult = Protobuf.encode(WireSessionResult.newBuilder().setUnknownFields(NEW_FIELD));
-    Outcome<SessionResult<Long>> outcome =
+    Outcome<SessionResult<Bytes>> outcome =
         Response.map(
             new Outcome.Committed<>(EntryId.ZERO, newResult),
-            result -> SessionCodec.decode(result, ResultCodec.LONG));
+            SessionCodec::decode);
     assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
   }
 
   @Test
-  void hostRefusesAnUnknownKindAndIgnoresAnUnknownField() {
-    try (Transport transport = new MemoryNetwork().transport(NodeId.of("a"))) {
-      ClientService service = ClientService.on(transport);
-      assertThat(send(service, WireRequest.newBuilder().setKindValue(99)))
+  void hostRefusesAnUnknownKindAndIgnoresAnUnknownField(@TempDir Path dir) {
+    MemoryNetwork network = new MemoryNetwork();
+    try (RaftServer unused = MemoryServers.builder("a", "a=a", network, dir).start()) {
+      assertThat(send(network, WireRequest.newBuilder().setKindValue(99)))
           .isEqualTo(new Outcome.Refused<>("this host is too old for the request; upgrade it"));
       var extended = WireRequest.newBuilder().setKind(Kind.LOCATE).setUnknownFields(NEW_FIELD);
-      assertThat(send(service, extended)).isInstanceOf(Outcome.Committed.class);
+      assertThat(send(network, extended)).isInstanceOf(Outcome.Committed.class);
     }
   }
 
-  private static Outcome<Bytes> send(ClientService service, WireRequest.Builder request) {
-    return Response.decode(service.handle(Optional.empty(), Protobuf.encode(request)).join())
+  private static Outcome<Bytes> send(MemoryNetwork network, WireRequest.Builder request) {
+    return Response.decode(network.dialer().request("a", Protobuf.encode(request), Duration.ofMinutes(1)).join())
         .outcome();
   }
 
   @Test
   void truncatedMessageIsMalformed() {
     Bytes whole = Protobuf.encode(WireRequest.newBuilder().setBody(ByteString.copyFromUtf8("abc")));
-    assertThatThrownBy(() -> Request.decode(whole.slice(0, whole.size() - 1)))
+    assertThatThrownBy(() -> RoundTrip.decode(whole.slice(0, whole.size() - 1)))
         .hasMessageContaining("malformed");
   }
 
@@ -147,14 +150,14 @@ final class ClientProtocolTest {
   void decodingSharesThePayloadAndOtherFieldsFitIntoTheReserve() {
     Bytes body = Bytes.wrap(new byte[Request.BODY_BYTES_MAX]);
     EntryId last = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
-    Bytes request = new Request(Kind.LOCAL, -1, GroupId.HOST, Long.MAX_VALUE, body).encode();
+    Bytes request = new Request(Kind.LOCAL, "g".repeat(64), Long.MAX_VALUE, body, Duration.ofNanos(-1), Bytes.EMPTY).encode(-1);
     Bytes response = new Response(Rank.LEADER, -1, new Outcome.Committed<>(last, body)).encode();
 
     assertThat(Math.max(request.size(), response.size()))
         .isLessThanOrEqualTo(Transport.ClientHandler.BYTES_MAX);
     Bytes result = ((Outcome.Committed<Bytes>) Response.decode(response).outcome()).result();
     assertThat(arrayOf(result) == arrayOf(response)).isTrue();
-    assertThat(arrayOf(Request.decode(request).body()) == arrayOf(request)).isTrue();
+    assertThat(arrayOf(RoundTrip.decode(request).body()) == arrayOf(request)).isTrue();
   }
 
   private static byte[] arrayOf(Bytes bytes) {

@@ -2,45 +2,39 @@ package io.balsa.raft.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.Outcome;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.server.LeaderTaskTest.LastCommand;
-import io.micrometer.core.instrument.Gauge;
+import io.balsa.raft.memory.MemoryNetwork;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-/** The metrics of a node for Micrometer. */
+/** The metrics of replicas for Micrometer. */
 @Timeout(120)
 final class RaftMetersTest {
+  private final MemoryNetwork network = new MemoryNetwork();
+  private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+
+  private RaftServer start(String name, Path dir) {
+    return MemoryServers.builder(name, "a=a,b=b", network, dir)
+        .onOpen((group, node) -> new RaftMeters(group, node).bindTo(registry))
+        .start();
+  }
+
   @Test
-  void leaderReportsProposalsAndLagOfFollower() throws InterruptedException {
-    try (MemoryGroup<String> group =
-        new MemoryGroup<>(List.of(new LastCommand(), new LastCommand()))) {
-      RaftNode<String> leader = group.leader();
-      SimpleMeterRegistry registry = new SimpleMeterRegistry();
-      CountDownLatch followerAdded = new CountDownLatch(1);
-      registry
-          .config()
-          .onMeterAdded(
-              meter -> {
-                if (meter.getId().getTag("peer") != null) {
-                  followerAdded.countDown();
-                }
-              });
-      new RaftMeters(leader).bindTo(registry);
+  void replicasReportUnderTheirGroupsNameUntilTheyStop(@TempDir Path dir) {
+    try (RaftServer a = start("a", dir);
+        RaftServer b = start("b", dir)) {
+      a.admin().bootstrap();
+      b.locks().acquire("x").join().close();
+      a.admin().awaitReady(Duration.ofMinutes(1));
 
-      assertThat(leader.propose(Bytes.utf8("x")).join()).isInstanceOf(Outcome.Committed.class);
-
-      assertThat(registry.get("balsa.raft.proposals").timer().count()).isEqualTo(1);
-      assertThat(registry.get("balsa.raft.applied.index").gauge().value()).isPositive();
-      followerAdded.await();
-      Gauge lag = registry.get("balsa.raft.follower.lag").gauge();
-      assertThat(lag.value()).isLessThan(leader.status().lastIndex());
-      assertThat(lag.getId().getTag("node")).isEqualTo(leader.status().self().toString());
+      assertThat(registry.get("balsa.raft.proposals").tag("group", "balsa.locks").timers())
+          .anyMatch(timer -> timer.count() > 0);
+      assertThat(registry.get("balsa.raft.applied.index").tag("node", "b").gauge().value()).isPositive();
+      assertThat(registry.get("balsa.raft.follower.lag").tag("peer", "b").gauge().value()).isNotNegative();
     }
+    assertThat(registry.find("balsa.raft.applied.index").gauges()).isEmpty();
   }
 }

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.memory.MemorySnapshotStore;
@@ -17,8 +15,6 @@ import io.balsa.raft.model.HardState;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.server.AdminService;
-import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import io.balsa.raft.testkit.world.SimProcess;
@@ -110,21 +106,6 @@ final class GroupDeletionTest {
     var nodes = List.of(a.open(0, List.of()), b.open(0, all), c.open(0, all));
     runtime.advance(PAUSE);
     assertThat(nodes).allMatch(each -> each.status().leader().isEmpty());
-  }
-
-  @Test
-  void administratorRefillsASingleNode() {
-    var nodes = new ArrayList<>(List.of(a.open(0, all), b.open(0, all), c.open(0, all)));
-    write(nodes.get(0));
-    c.host.deleteGroup(GROUP);
-    nodes.set(2, c.open(0, List.of()));
-    nodes.forEach(
-        node ->
-            ClientService.on(node.transport()).administration(AdminService.of(node, any -> true)));
-
-    RaftAdmin.of(RaftClient.builder(network.dialer(), "a,b,c").runtime(runtime).connect()).repair();
-    assertThat(write(nodes.get(2))).isEqualTo(2);
-    assertThat(nodes.get(2).status().membership().voters()).contains(c.id);
   }
 
   @Test

@@ -25,9 +25,6 @@ import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.spi.RaftMetrics;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
@@ -39,7 +36,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -273,42 +269,6 @@ final class RareCallsTest {
     var read = a.query(ReadMode.LOCAL, () -> true);
     runtime.advance(MINUTE);
     assertThat(read).isCompletedExceptionally();
-  }
-
-  @Test
-  void objectsWorkAgainAfterARemovalDuringTheirStart() {
-    ReplicatedObjects others = new ReplicatedObjects();
-    var unused = others.addLocks("lock");
-    RaftNode<?> a = open(A, others, A);
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedLocks lock = objects.addLocks("lock");
-    var b = open(B, objects, A);
-    runtime.join(a.addMember(B, "b"));
-    runtime.advance(MINUTE);
-    // As a learner, it can be removed while it is cut off.
-    runtime.join(
-        a.changeMembership(
-            new MembershipChange(
-                Optional.empty(), new TreeSet<>(List.of(A)), new TreeSet<>(List.of(B)), true)));
-    runtime.advance(MINUTE);
-    b.setMetrics(
-        new RaftMetrics() {
-          @Override
-          public void onCommitted(long nanos) {
-            network.isolate(B);
-          }
-        });
-    var connected = objects.connect(b);
-    runtime.runDueTasks();
-    b.setMetrics(new RaftMetrics() {});
-    runtime.join(a.removeMember(B));
-    runtime.advance(MINUTE);
-    network.heal();
-    runtime.advance(MINUTE);
-    assertThat(connected).isCompletedExceptionally();
-    runtime.join(a.addMember(B, "b"));
-    runtime.advance(MINUTE);
-    assertThat(runtime.join(lock.acquire("a")).isValid()).isTrue();
   }
 
   private <R> RaftNode<R> open(NodeId self, StateMachine<R> machine, NodeId... voters) {

@@ -1,69 +1,61 @@
-package io.balsa.raft.testkit.application;
+package io.balsa.raft.testkit.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.balsa.raft.Outcome;
-import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.client.RemoteGroup;
-import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftGroup;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
+import io.balsa.raft.session.SessionGateway;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import io.balsa.raft.spi.Transport;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport.Dialer;
-import io.balsa.raft.testkit.contract.RecordingInbound;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A client and its hosts, in virtual time. */
 final class RaftClientTest {
-  private static final GroupId GROUP = GroupId.of(1);
-  private static final Bytes DRAW = Bytes.utf8("draw");
+  private static final String GROUP = "tickets";
+  private static final Bytes DRAW = Bytes.ofLong(1);
 
-  private final ManualRuntime runtime = new ManualRuntime(1);
-  private final MemoryNetwork network = new MemoryNetwork(runtime);
+  private final ManualCluster cluster = new ManualCluster();
+  private final ManualRuntime runtime = cluster.runtime;
+  private final MemoryNetwork network = cluster.network;
   private final Dialer dialer = network.dialer();
-  private final Map<String, RaftHost> hosts = new TreeMap<>();
-  private final Map<String, ClientService> services = new TreeMap<>();
-  private final Map<String, RaftNode<SessionResult<Long>>> nodes = new TreeMap<>();
   private final Set<String> unreachable = new TreeSet<>();
   private final List<String> dialed = new ArrayList<>();
   private String frozen = "";
   private boolean losesResponses;
-  private final RaftClient client = connect();
-  private final RemoteGroup<Long> group = client.group(GROUP, ResultCodec.LONG);
-
-  private RaftClient connect() {
-    return RaftClient.builder(this::request, "a").runtime(runtime).connect();
-  }
+  private final RaftClient client = cluster.connect("a", this::request);
+  private final RaftGroup group = client.group(GROUP);
 
   private CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
     dialed.add(host);
@@ -85,56 +77,32 @@ final class RaftClientTest {
                         : CompletableFuture.completedFuture(response));
   }
 
-  private RaftHost host(String name) {
-    Transport transport = network.transport(NodeId.of(name));
-    services.put(name, ClientService.on(transport));
-    hosts.put(
-        name,
-        RaftHost.builder(NodeId.of(name))
-            .runtime(runtime)
-            .transport(transport)
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore())
-            .start());
-    return hosts.get(name);
+  private static void declare(RaftServer.Builder builder) {
+    builder.group(GROUP, directory -> new Servers.Counter());
   }
 
-  private void open(String name, Tickets machine, String... voters) {
-    nodes.put(
-        name,
-        host(name)
-            .openGroup(
-                GROUP,
-                new SessionStateMachine<>(machine, ResultCodec.LONG),
-                Stream.of(voters).map(NodeId::of).toList()));
-    if (List.of(voters).contains(name)) {
-      node(name).bootstrap();
-    }
-    Objects.requireNonNull(services.get(name)).add(node(name), ResultCodec.LONG);
-  }
-
-  private void start(String... voters) {
-    Stream.of(voters).forEach(name -> open(name, new Tickets(), voters));
+  private void start(String... hosts) {
+    cluster.install(RaftClientTest::declare, hosts);
     assertThat(draw()).isEqualTo(1);
   }
 
-  private RaftNode<SessionResult<Long>> node(String name) {
-    return Objects.requireNonNull(nodes.get(name));
+  private RaftNode<SessionResult<Bytes>> node(String name) {
+    return cluster.node(name, GROUP);
   }
 
   private long draw() {
-    return runtime.join(group.propose(DRAW));
+    return runtime.join(group.propose(DRAW)).getLong(0);
   }
 
   private String find(boolean leads) {
-    return nodes.keySet().stream()
+    return cluster.servers.keySet().stream()
         .filter(name -> node(name).status().isLeader() == leads)
         .findFirst()
         .orElseThrow();
   }
 
   private void assertFails(
-      CompletableFuture<Long> command, SessionException.Reason reason, boolean mayBeApplied) {
+      CompletableFuture<Bytes> command, SessionException.Reason reason, boolean mayBeApplied) {
     assertThatThrownBy(() -> runtime.join(command))
         .cause()
         .isInstanceOfSatisfying(
@@ -146,9 +114,8 @@ final class RaftClientTest {
   }
 
   @Test
-  void findsTheLeaderThroughHostWithoutTheGroup() {
-    host("a");
-    start("b", "c", "d");
+  void findsTheLeaderThroughItsOnlySeed() {
+    start("a", "b", "c");
     runtime.join(node(find(true)).transferLeadership());
     draw();
     runtime.advance(Duration.ofSeconds(1));
@@ -156,7 +123,7 @@ final class RaftClientTest {
     var commands = Stream.generate(() -> group.propose(DRAW)).limit(256).toList();
     assertThat(dialed).hasSize(256).containsOnly(find(true));
     assertThat(commands.stream().map(runtime::join)).doesNotHaveDuplicates();
-    assertThat(runtime.join(client.hosts())).containsExactly("a", "b", "c", "d");
+    
   }
 
   /** A client that waits for the timeout of its attempt loses its locks. */
@@ -168,18 +135,18 @@ final class RaftClientTest {
     runtime.join(node(frozen).transferLeadership());
     var command = group.propose(DRAW);
     runtime.advance(Duration.ofSeconds(2));
-    assertThat(command).isCompletedWithValue(2L);
+    assertThat(command).isCompletedWithValue(Bytes.ofLong(2));
   }
 
   @Test
   void idleClientOutlivesItsSeed() {
-    open("a", new Tickets(), "a");
-    runtime.advance(Duration.ofSeconds(3));
-    open("b", new Tickets(), "a");
-    runtime.join(node("a").addMember(NodeId.of("b"), "b"));
+    cluster.install(builder -> declare(builder.replicas(1)), "a");
+    cluster.start("b", RaftClientTest::declare);
+    cluster.server("a").admin().addHost("b", "b");
     runtime.advance(Duration.ofSeconds(6));
-    node("a").leave();
-    Objects.requireNonNull(hosts.get("a")).close();
+    cluster.server("b").admin().removeHost("a");
+    cluster.awaitReady("b");
+    cluster.stop("a");
     assertThat(draw()).isEqualTo(1);
   }
 
@@ -191,24 +158,37 @@ final class RaftClientTest {
     runtime.advance(Duration.ofSeconds(1));
     unreachable.add(find(true));
     losesResponses = false;
-    assertThat(runtime.join(command)).isEqualTo(2);
+    assertThat(runtime.join(command).getLong(0)).isEqualTo(2);
     assertThat(draw()).isEqualTo(3);
   }
 
   @Test
   void refusalOfRetryAdmitsThatTheFirstAttemptMayBeApplied() {
     AtomicInteger attempts = new AtomicInteger();
-    open(
-        "a",
-        new Tickets() {
+    Servers.Counter counter = new Servers.Counter();
+    StateMachine<Bytes> choosy =
+        new StateMachine<>() {
           @Override
           public void validate(Bytes command) {
             if (attempts.incrementAndGet() > 2) {
               throw new IllegalArgumentException("this version doesn't know the command");
             }
           }
-        },
-        "a");
+
+          @Override
+          public Bytes apply(EntryId id, Bytes command) {
+            return counter.apply(id, command);
+          }
+
+          @Override
+          public Snapshot capture() {
+            return counter.capture();
+          }
+
+          @Override
+          public void restore(SnapshotMeta meta, DataInputStream snapshot) {}
+        };
+    cluster.install(builder -> builder.group(GROUP, directory -> choosy), "a");
     assertFails(group.propose(Bytes.EMPTY), SessionException.Reason.REFUSED, false);
     losesResponses = true;
     var command = group.propose(DRAW);
@@ -229,16 +209,22 @@ final class RaftClientTest {
   @Test
   void clientCannotCloseAnotherSession() {
     start("a");
-    RaftSession<Long> victim = runtime.join(group.openSession());
-    assertThat(runtime.join(group.proposeOnce(SessionStateMachine.closing(victim.id()))))
-        .isInstanceOf(Outcome.Refused.class);
-    assertThat(runtime.join(victim.propose(DRAW))).isEqualTo(2);
+    RaftSession<Bytes> victim = runtime.join(group.openSession());
+    WireRequest closing =
+        WireRequest.newBuilder()
+            .setKind(Kind.PROPOSE)
+            .setGroup(GROUP)
+            .setBody(ByteString.copyFrom(SessionStateMachine.closing(victim.id()).toByteArray()))
+            .build();
+    Bytes response = runtime.join(request("a", Bytes.wrap(closing.toByteArray()), client.timeout()));
+    assertThat(response.toUtf8()).contains("only close its own session");
+    assertThat(runtime.join(victim.propose(DRAW)).getLong(0)).isEqualTo(2);
   }
 
   @Test
   void fastClockOfClientExpiresNoSession() {
     start("a");
-    RaftSession<Long> victim = runtime.join(group.openSession());
+    RaftSession<Bytes> victim = runtime.join(group.openSession());
     RaftSession.Timer fast =
         new RaftSession.Timer() {
           private long now;
@@ -251,18 +237,18 @@ final class RaftClientTest {
           @Override
           public void after(long nanos, Runnable task) {}
         };
-    RaftSession<Long> hasty =
-        runtime.join(RaftSession.open(group::proposeOnce, SessionLimits.DEFAULT, fast));
+    RaftSession<Bytes> hasty =
+        runtime.join(RaftSession.open(new SessionGateway<>(node("a"))::propose, SessionLimits.DEFAULT, fast));
     for (int i = 0; i < 50; i++) {
       runtime.join(hasty.propose(DRAW));
     }
-    assertThat(runtime.join(victim.propose(DRAW))).isEqualTo(52);
+    assertThat(runtime.join(victim.propose(DRAW)).getLong(0)).isEqualTo(52);
   }
 
   @Test
   void abandonedSessionOfClientExpires() {
     start("a");
-    RaftSession<Long> abandoned = runtime.join(group.openSession());
+    RaftSession<Bytes> abandoned = runtime.join(group.openSession());
     abandoned.abandon();
     runtime.join(group.openSession());
     runtime.advance(Duration.ofSeconds(80));
@@ -275,9 +261,10 @@ final class RaftClientTest {
   @Test
   void sessionOfEarlierGroupIsNotMistakenForNewOne() {
     start("a");
-    Objects.requireNonNull(hosts.get("a")).close();
-    open("a", new Tickets(), "a");
-    RemoteGroup<Long> other = connect().group(GROUP, ResultCodec.LONG);
+    cluster.server("a").admin().deleteGroup(GROUP);
+    cluster.server("a").admin().createGroup(GROUP);
+    cluster.awaitReady("a");
+    RaftGroup other = cluster.connect("a").group(GROUP);
     runtime.join(other.propose(DRAW));
     runtime.join(other.propose(DRAW));
     assertThat(draw()).isEqualTo(3);
@@ -289,7 +276,7 @@ final class RaftClientTest {
     String behind = find(false);
     network.isolate(NodeId.of(behind));
     draw();
-    unreachable.addAll(hosts.keySet());
+    unreachable.addAll(cluster.servers.keySet());
     unreachable.remove(behind);
     var read = group.query(ReadMode.LOCAL, Bytes.EMPTY);
     runtime.advance(Duration.ofSeconds(1));
@@ -299,12 +286,13 @@ final class RaftClientTest {
 
   @Test
   void timeoutNamesTheProblemAndTheOutcome() {
-    host("a");
+    cluster.install(builder -> {}, "a");
     assertFails(group.propose(DRAW), SessionException.Reason.TIMED_OUT, false);
     assertThatThrownBy(() -> runtime.join(group.query(ReadMode.LEASE, DRAW)))
         .hasCauseInstanceOf(ReadFailedException.class)
         .hasStackTraceContaining("a=has no replica");
-    start("b");
+    cluster.start("a", RaftClientTest::declare);
+    draw();
     losesResponses = true;
     assertFails(group.propose(DRAW), SessionException.Reason.TIMED_OUT, true);
   }
@@ -319,48 +307,18 @@ final class RaftClientTest {
   }
 
   @Test
-  void sessionOpensAlthoughCallsFillTheClient() {
+  void sessionsAndLocksWorkAlthoughCallsFillTheClient() {
     Bytes large = Bytes.wrap(new byte[(1 << 20) - 512]);
     var queries =
         Stream.generate(
-                () -> client.group(GroupId.of(2), ResultCodec.LONG).query(ReadMode.LOCAL, large))
+                () -> client.group("absent").query(ReadMode.LOCAL, large))
             .limit(64)
             .toList();
-    open("a", new Tickets(), "a");
+    cluster.install(RaftClientTest::declare, "a");
+
     assertThat(runtime.join(group.openSession()).id()).isPositive();
+    assertThat(runtime.join(client.locks().acquire("x")).isValid()).isTrue();
     assertThat(queries).noneMatch(CompletableFuture::isDone);
-  }
-
-  @Test
-  void silentHostDelaysOnlyTheFirstListing() {
-    host("a");
-    Transport slow = network.transport(NodeId.of("b"));
-    slow.start(new RecordingInbound());
-    ClientService service = ClientService.on(slow);
-    slow.serveClients((certificate, request) -> new CompletableFuture<>());
-    assertThat(runtime.join(client.hosts())).containsExactly("a");
-    var again = client.hosts();
-    runtime.advance(Duration.ofMillis(300));
-    assertThat(again).isDone();
-
-    Executor late = task -> runtime.lane("late").schedule(Duration.ofSeconds(1), task);
-    slow.serveClients(
-        (certificate, request) ->
-            service.handle(certificate, request).thenApplyAsync(body -> body, late));
-    runtime.advance(Duration.ofSeconds(10));
-    assertThat(runtime.join(client.hosts())).containsExactly("a", "b");
-  }
-
-  @Test
-  void addressOfFormerHostIsForgottenBeforeItIsReused() {
-    host("a");
-    RaftHost former = host("b");
-    assertThat(runtime.join(client.hosts())).contains("b");
-    former.close();
-    runtime.advance(Duration.ofSeconds(70));
-    dialed.clear();
-    runtime.join(client.hosts());
-    assertThat(dialed).containsOnly("a");
   }
 
   @Test
@@ -370,7 +328,7 @@ final class RaftClientTest {
     var command = group.propose(DRAW, Duration.ofMinutes(5));
     runtime.advance(Duration.ofSeconds(100));
     losesResponses = false;
-    assertThat(runtime.join(command)).isEqualTo(2);
+    assertThat(runtime.join(command).getLong(0)).isEqualTo(2);
     runtime.advance(Duration.ofSeconds(61));
     long lastIndex = node("a").status().lastIndex();
     runtime.advance(Duration.ofSeconds(20));
@@ -388,20 +346,61 @@ final class RaftClientTest {
   }
 
   @Test
-  void transportHasOneService() {
-    start("a");
-    Transport transport = node("a").transport();
-    ClientService.on(transport)
-        .administration((certificate, request) -> CompletableFuture.completedFuture(request));
-    assertThat(draw()).isEqualTo(2);
-    transport.serveClients((certificate, request) -> new CompletableFuture<>());
-    assertThatThrownBy(() -> ClientService.on(transport)).hasMessageContaining("another handler");
+  void addressOfFormerHostIsForgottenBeforeItIsReused() {
+    cluster.install(builder -> declare(builder.replicas(1)), "a", "b");
+    runtime.advance(Duration.ofSeconds(11));
+    assertThat(dialed).contains("b");
+    cluster.server("a").admin().removeHost("b");
+    cluster.awaitReady("a");
+    cluster.stop("b");
+
+    runtime.advance(Duration.ofSeconds(70));
+    dialed.clear();
+    runtime.advance(Duration.ofSeconds(11));
+    assertThat(dialed).containsOnly("a");
   }
 
   @Test
-  void administrationIsClosedByDefault() {
-    host("a");
-    assertThatThrownBy(() -> runtime.join(client.administer("a", DRAW, client.timeout())))
-        .hasMessageContaining("doesn't allow administration");
+  void sessionThatACommandHasNamedOutlastsIdleTime() {
+    start("a");
+    List<RaftSession<Bytes>> named = new ArrayList<>();
+    runtime.join(group.proposeInSession(session -> named.add(session) ? DRAW : Bytes.EMPTY, client.timeout()));
+    runtime.advance(Duration.ofSeconds(130));
+    assertThat(named.get(0).ended()).isNotDone();
+
+    var closed = named.get(0).close();
+    assertThat(draw()).isEqualTo(3);
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void localQueryIsNotOlderThanALongPoll() {
+    start("a", "b", "c");
+    String behind = find(false);
+    network.isolate(NodeId.of(behind));
+    var poll = group.awaitChange(Bytes.EMPTY, Bytes.ofLong(1), Duration.ofSeconds(5));
+    runtime.runDueTasks();
+    var unused = node(find(true)).propose(SessionStateMachine.withoutSession(DRAW));
+    assertThat(runtime.join(poll).getLong(0)).isEqualTo(2);
+
+    unreachable.addAll(cluster.servers.keySet());
+    unreachable.remove(behind);
+    var read = group.query(ReadMode.LOCAL, Bytes.EMPTY);
+    runtime.advance(Duration.ofSeconds(1));
+    network.heal();
+    assertThat(runtime.join(read).getLong(0)).isEqualTo(2);
+  }
+
+  @Test
+  void runningServerReportsItsPresentAndLaterReplicas() {
+    start("a");
+    List<RaftNode<?>> opened = new ArrayList<>();
+    cluster.server("a").onOpen(GROUP, opened::add);
+    runtime.runDueTasks();
+    RaftNode<?> first = node("a");
+    cluster.server("a").admin().deleteGroup(GROUP);
+    cluster.server("a").admin().createGroup(GROUP);
+    cluster.awaitReady("a");
+    assertThat(opened).containsExactly(first, node("a"));
   }
 }

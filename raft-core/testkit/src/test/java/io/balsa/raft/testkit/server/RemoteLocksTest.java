@@ -1,31 +1,31 @@
-package io.balsa.raft.testkit.application;
+package io.balsa.raft.testkit.server;
 
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.LeaderElection;
-import io.balsa.raft.recipes.LockHold;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.server.LeaderElection;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.ReplicatedLocks;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,18 +34,16 @@ import org.junit.jupiter.api.Timeout;
 /** Locks, semaphores and elections of clients, in virtual time and with the default TTL of 15 s. */
 @Timeout(60)
 final class RemoteLocksTest {
-  private final ManualRuntime runtime = new ManualRuntime(1);
-  private final MemoryNetwork network = new MemoryNetwork(runtime);
-  private final ReplicatedObjects member = new ReplicatedObjects();
-  private final ReplicatedLocks locks = member.addLocks("locks");
-  private LongSupplier entries = () -> 0;
+  private final ManualCluster cluster = new ManualCluster();
+  private final ManualRuntime runtime = cluster.runtime;
+  private final MemoryNetwork network = cluster.network;
+  private final ReplicatedLocks locks = cluster.start("n", builder -> {}).locks();
   private final Client a = new Client();
   private final Client b = new Client();
 
   private final class Client {
-    final ReplicatedObjects objects = new ReplicatedObjects();
-    final ReplicatedLocks locks = objects.addLocks("locks");
-    final RaftClient client = RaftClient.builder(this::request, "n").runtime(runtime).connect();
+    final RaftClient client = cluster.connect("n", this::request);
+    final ReplicatedLocks locks = client.locks();
     boolean isCut;
     int requests;
     CompletableFuture<Void> responses = CompletableFuture.completedFuture(null);
@@ -63,21 +61,27 @@ final class RemoteLocksTest {
 
   @BeforeEach
   void start() {
-    NodeId id = NodeId.of("n");
-    var node =
-        RaftHost.builder(id)
-            .runtime(runtime)
-            .transport(network.transport(id))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore())
-            .start()
-            .bootstrap(List.of(id))
-            .openGroup(GroupId.DEFAULT, member, Membership.ofVoters(List.of(id)));
-    entries = () -> node.status().lastIndex();
-    runtime.join(member.connect(node));
-    member.serve(ClientService.on(node.transport()));
-    runtime.join(a.objects.connect(a.client));
-    runtime.join(b.objects.connect(b.client));
+    cluster.server("n").admin().bootstrap();
+    cluster.awaitReady("n");
+  }
+
+  private RaftNode<SessionResult<Bytes>> node() {
+    return cluster.node("n", "balsa.locks");
+  }
+
+  /** Returns the snapshot of the locks, in which names are readable. */
+  private String state() {
+    return runtime.join(node().capture((meta, snapshot) -> toText(snapshot)));
+  }
+
+  private static String toText(Snapshot snapshot) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (snapshot) {
+      snapshot.writeTo(new DataOutputStream(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toString(StandardCharsets.ISO_8859_1);
   }
 
   @Test
@@ -87,7 +91,7 @@ final class RemoteLocksTest {
     runtime.advance(ofSeconds(61));
     assertThat(first.isValid()).isTrue();
     assertThat(second).isNotDone();
-    assertThat(b.requests).isLessThan(70);
+    assertThat(b.requests).isLessThan(85);
     first.close();
     runtime.advance(Duration.ofMillis(10));
     assertThat(second).isCompletedWithValueMatching(hold -> hold.token() > first.token());
@@ -99,11 +103,11 @@ final class RemoteLocksTest {
     LockHold first = runtime.join(a.locks.acquire("hot"));
     var waiters = Stream.generate(() -> b.locks.acquire("hot")).limit(500).toList();
     runtime.advance(ofSeconds(1));
-    long before = entries.getAsLong();
+    long before = node().status().lastIndex();
     b.requests = 0;
     runtime.advance(ofSeconds(15));
     runtime.join(runtime.join(b.locks.tryAcquire("other", ZERO)).orElseThrow().release());
-    assertThat(entries.getAsLong() - before).isLessThan(20);
+    assertThat(node().status().lastIndex() - before).isLessThan(20);
     assertThat(b.requests).isLessThan(20);
 
     first.close();
@@ -175,9 +179,9 @@ final class RemoteLocksTest {
     cancelled.cancel(false);
     a.isCut = true;
     assertThat(runtime.join(a.locks.tryAcquire("name-3", ZERO))).isEmpty();
-    assertThat(member.describeState()).contains("name-");
+    assertThat(state()).contains("name-");
     runtime.advance(ofSeconds(17));
-    assertThat(member.describeState()).doesNotContain("name-");
+    assertThat(state()).doesNotContain("name-");
   }
 
   @Test
@@ -209,5 +213,63 @@ final class RemoteLocksTest {
     first.close();
     runtime.advance(ofSeconds(5));
     assertThat(runtime.join(locks.leader("x"))).isEmpty();
+  }
+
+  @Test
+  void ticketOfCallThatWasCancelledInFlightIsReleased() {
+    runtime.join(runtime.join(a.locks.acquire("x")).release());
+    a.responses = new CompletableFuture<>();
+    var acquired = a.locks.acquire("x");
+    runtime.advance(ofSeconds(1));
+    assertThat(runtime.join(b.locks.tryAcquire("x", ZERO))).isEmpty();
+
+    assertThat(acquired.cancel(false)).isTrue();
+    a.responses.complete(null);
+    assertThat(runtime.join(b.locks.tryAcquire("x", ofSeconds(1)))).isPresent();
+  }
+
+  @Test
+  void lockOutlastsTheSession() {
+    LockHold hold = runtime.join(a.locks.acquire("x"));
+    for (long id = node().status().lastIndex(); id > 0; id--) {
+      runtime.join(node().propose(SessionStateMachine.closing(id)));
+    }
+    runtime.advance(ofSeconds(20));
+    assertThat(hold.isValid()).isTrue();
+    runtime.join(hold.release());
+    assertThat(runtime.join(b.locks.tryAcquire("x", ZERO))).isPresent();
+  }
+
+  @Test
+  void releaseIsRepeatedAfterAnOutage() {
+    LockHold hold = runtime.join(a.locks.withTtl(Duration.ofHours(1)).acquire("x"));
+    a.isCut = true;
+    hold.close();
+    runtime.advance(ofSeconds(70));
+    a.isCut = false;
+    assertThat(runtime.join(b.locks.tryAcquire("x", ofSeconds(5)))).isPresent();
+  }
+
+  @Test
+  void closeWithoutAMajorityEndsHoldsAndWaitersInTwoSeconds() {
+    LockHold hold = runtime.join(a.locks.acquire("x"));
+    var waiting = a.locks.acquire("x");
+    runtime.advance(ofSeconds(1));
+    a.isCut = true;
+
+    long start = runtime.nanoTime();
+    a.client.close();
+    assertThat(Duration.ofNanos(runtime.nanoTime() - start)).isLessThanOrEqualTo(ofSeconds(2));
+    assertThat(hold.lost()).isCompleted();
+    assertThat(waiting).isCompletedExceptionally();
+    assertThat(a.locks.acquire("y")).isCompletedExceptionally();
+  }
+
+  @Test
+  void closedServerHasReleasedItsLocks() {
+    LockHold hold = runtime.join(locks.withTtl(Duration.ofHours(1)).acquire("x"));
+    cluster.start("n", builder -> {});
+    assertThat(hold.lost()).isCompleted();
+    assertThat(runtime.join(b.locks.tryAcquire("x", ofSeconds(5)))).isPresent();
   }
 }

@@ -5,20 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.memory.MemoryLogStore;
-import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.memory.MemorySnapshotStore;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.ReadFailedException;
-import io.balsa.raft.model.RejectReason;
 import io.balsa.raft.objects.ReplicatedObject.Call;
-import io.balsa.raft.session.RaftSession;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.RaftService;
 import io.balsa.raft.session.SessionException;
-import io.balsa.raft.session.SessionResult;
-import io.balsa.raft.session.SessionStateMachine;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,9 +20,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -36,11 +30,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
-/** All tests share a group of three nodes. */
+/** All tests share two servers and a client. */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class ReplicatedObjectsTest {
+final class ReplicatedObjectTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   interface Account {
@@ -113,34 +108,51 @@ final class ReplicatedObjectsTest {
     }
   }
 
-  /** The objects of one node. */
+  /** The objects of one process. */
   private static final class Bank {
-    final ReplicatedObjects objects = new ReplicatedObjects();
-    final ReplicatedObject<Account> account =
-        objects.add("account", Account.class, new AccountState());
-    final ReplicatedMap<String, Long> rates = objects.addMap("rates", String.class, Long.class);
-    final ReplicatedCounter ids = objects.addCounter("ids");
-    final ReplicatedLocks lock = objects.addLocks("lock");
-    final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges =
-        new LinkedBlockingQueue<>();
+    final ReplicatedObject<Account> account;
+    final ReplicatedMap<String, Long> rates;
+    final ReplicatedCounter ids;
+    final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges = new LinkedBlockingQueue<>();
+
+    Bank(RaftService service) {
+      account = ReplicatedObject.of(service.group("account"), Account.class);
+      rates = ReplicatedMap.of(service.group("rates"), String.class, Long.class);
+      ids = ReplicatedCounter.of(service.group("ids"));
+      rates.addListener((key, value) -> rateChanges.add(Map.entry(key, value)));
+    }
   }
 
-  private final List<Bank> banks = Stream.generate(Bank::new).limit(3).toList();
-  private MemoryGroup<SessionResult<Bytes>> group;
+  private final List<RaftNode<?>> accounts = new CopyOnWriteArrayList<>();
+  private MemoryCluster cluster;
+  private RaftClient client;
+  private List<Bank> banks;
 
   @BeforeAll
-  void start() {
-    banks.forEach(
-        bank ->
-            bank.rates.setListener((key, value) -> bank.rateChanges.add(Map.entry(key, value))));
-    group = new MemoryGroup<>(banks.stream().map(bank -> bank.objects).toList());
-    IntStream.range(0, 3).forEach(i -> banks.get(i).objects.connect(group.node(i)).join());
+  void start(@TempDir Path dir) {
+    cluster = new MemoryCluster(2, dir, this::declare);
+    client = cluster.client(dialer -> dialer).connect();
+    banks = Stream.of(cluster.server(0), cluster.server(1), client).map(Bank::new).toList();
+  }
+
+  private void declare(RaftServer.Builder builder) {
+    builder
+        .group("account", ReplicatedObject.hosting(Account.class, AccountState::new))
+        .group("rates", ReplicatedMap.hosting(String.class, Long.class))
+        .group("ids", ReplicatedCounter.hosting())
+        .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketState::new))
+        .onOpen(
+            (group, node) -> {
+              if (group.equals("account")) {
+                accounts.add(node);
+              }
+            });
   }
 
   @AfterAll
   void stop() {
-    banks.forEach(bank -> bank.objects.close());
-    group.close();
+    client.close();
+    cluster.close();
   }
 
   /** Many collections, such as those of {@code List.copyOf}, can't save null. */
@@ -153,40 +165,8 @@ final class ReplicatedObjectsTest {
         .hasMessage("argument 1 of account.rename is null; use an Optional instead");
   }
 
-  /** The call would wait for a command that can't be applied before it returns. */
-  @Test
-  void commandThatBlocksTheApplyThreadFailsImmediately() {
-    ReplicatedObject<Account> account = banks.get(0).account;
-    List<Supplier<Long>> calls =
-        List.of(
-            () -> account.sync().deposit(1), () -> account.async(open -> open.deposit(1)).join());
-    for (Supplier<Long> call : calls) {
-      assertThatThrownBy(() -> group.node(0).query(ReadMode.LOCAL, call).join())
-          .hasCauseInstanceOf(IllegalStateException.class)
-          .hasMessageContaining("thenCompose");
-    }
-  }
-
   private static <T> T get(CompletableFuture<T> future) throws Exception {
     return future.get(60, TimeUnit.SECONDS);
-  }
-
-  /** A session also expires if the process was paused for longer than the TTL. */
-  @Test
-  void expiredSessionIsReplaced() {
-    Bank bank = new Bank();
-    try (MemoryGroup<SessionResult<Bytes>> single = new MemoryGroup<>(List.of(bank.objects))) {
-      bank.objects.setSessionTtl(Duration.ofMinutes(2));
-      bank.objects.connect(single.node(0)).join();
-      assertThatThrownBy(() -> bank.objects.setSessionTtl(Duration.ofMinutes(1)))
-          .isInstanceOf(IllegalStateException.class);
-      assertThat(bank.account.sync().deposit(1)).isEqualTo(1);
-      long session = bank.objects.connection().session().join().id();
-      assertThat(single.node(0).propose(SessionStateMachine.closing(session)))
-          .succeedsWithin(TIMEOUT);
-      assertThat(bank.account.sync().deposit(3)).isEqualTo(4);
-      bank.objects.close();
-    }
   }
 
   @Test
@@ -222,49 +202,27 @@ final class ReplicatedObjectsTest {
         .isInstanceOfSatisfying(
             ReplicatedCallException.class,
             e -> assertThat(e.type()).isEqualTo("java.lang.ArithmeticException"));
-    assertThat(banks).allMatch(bank -> !bank.objects.member().node().stopped().isDone());
+    assertThat(accounts).allMatch(node -> !node.stopped().isDone());
   }
 
   @Test
   void commandsOfFormerLeadersAreRefused() throws Exception {
-    RaftNode<SessionResult<Bytes>> leader = group.leader();
-    Bank bank =
-        banks.stream()
-            .filter(each -> each.objects.member().node() == leader)
-            .findFirst()
-            .orElseThrow();
+    RaftNode<?> leader = accounts.stream().filter(node -> node.status().isLeader()).findFirst().orElseThrow();
+    Bank bank = banks.get(2);
     Account current = bank.account.during(new LeaderTerm(leader.status().term()));
     assertThat(current.deposit(1)).isPositive();
-    var unused = group.moveLeader();
+    get(leader.transferLeadership());
+    assertThat(bank.account.sync().deposit(1)).isPositive();
     assertThatThrownBy(() -> current.deposit(1))
         .isInstanceOf(SessionException.class)
         .hasMessageContaining("the leadership of term")
-        .satisfies(ReplicatedObjectsTest::showsTheCaller);
-  }
-
-  @Test
-  void exceptionsOfOtherThreadsGetTheStackOfTheCaller() throws Exception {
-    List<RuntimeException> failures =
-        CompletableFuture.supplyAsync(
-                () ->
-                    List.of(
-                        new SessionException(SessionException.Reason.EXPIRED, true),
-                        new CallTimeoutException("no result"),
-                        new ReadFailedException(RejectReason.OVERLOADED),
-                        new NodeStoppedException("the node was closed"),
-                        new IllegalArgumentException("other")))
-            .get();
-    for (RuntimeException failure : failures) {
-      Throwable thrown = CallerStack.addTo(failure);
-      assertThat(thrown).hasSameClassAs(failure).hasMessage(failure.getMessage());
-      showsTheCaller(thrown.getSuppressed().length == 0 ? thrown : thrown.getSuppressed()[0]);
-    }
+        .satisfies(ReplicatedObjectTest::showsTheCaller);
   }
 
   private static void showsTheCaller(Throwable failure) {
     assertThat(failure.getStackTrace())
         .extracting(StackTraceElement::getClassName)
-        .contains(ReplicatedObjectsTest.class.getName());
+        .contains(ReplicatedObjectTest.class.getName());
   }
 
   @Test
@@ -282,6 +240,9 @@ final class ReplicatedObjectsTest {
     assertThat(get(banks.get(1).rates.all())).isEqualTo(Map.of("EUR", 4L));
     assertThat(get(rates.remove("EUR"))).contains(4L);
     assertThat(get(rates.size())).isZero();
+    while (banks.get(2).rateChanges.take().getValue().isPresent()) {
+      assertThat(get(rates.get("EUR"))).isEmpty();
+    }
   }
 
   @Test
@@ -294,60 +255,6 @@ final class ReplicatedObjectsTest {
     CompletableFuture<Long> notified = new CompletableFuture<>();
     banks.get(1).ids.addListener(value -> notified.complete(value));
     assertThat(get(notified)).isNotNegative();
-  }
-
-  @Test
-  void lockIsHeldByOneProcessAtATime() throws Exception {
-    LockHold first = get(banks.get(0).lock.acquire("a"));
-    CompletableFuture<LockHold> cancelled = banks.get(1).lock.acquire("a");
-    CompletableFuture<LockHold> waiting = banks.get(2).lock.acquire("a");
-    assertThat(get(banks.get(1).ids.get())).isNotNegative();
-    assertThat(waiting).isNotDone();
-    cancelled.cancel(false);
-    first.close();
-    LockHold second = get(waiting);
-    assertThat(second.token()).isGreaterThan(first.token());
-    assertThat(first.lost()).isNotDone();
-    second.close();
-    get(banks.get(0).lock.acquire("a")).close();
-  }
-
-  @Test
-  void callsWaitForALeaderUntilTheTimeout() throws Exception {
-    Bank bank = new Bank();
-    MemoryNetwork network = new MemoryNetwork();
-    try (RaftNode<SessionResult<Bytes>> first = startOneOfTwo("n1", bank.objects, network)) {
-      bank.objects.setTimeout(Duration.ofMillis(1));
-      Account impatient = bank.account.sync();
-      assertThatThrownBy(impatient::balance)
-          .isInstanceOf(CallTimeoutException.class)
-          .hasMessage("account.balance got no result within 1 ms; no leader is known");
-      assertThatThrownBy(() -> impatient.deposit(1)).isInstanceOf(CallTimeoutException.class);
-
-      bank.objects.setTimeout(Duration.ofMinutes(1));
-      CompletableFuture<Long> query = bank.account.async(Account::balance);
-      CompletableFuture<Long> command = bank.account.async(account -> account.deposit(5));
-      for (int i = 1; i < 10_000; i++) {
-        var unused = bank.ids.add(1);
-      }
-      assertThat(bank.ids.add(1)).isCompletedExceptionally();
-      assertThat(first.status().leader()).isEmpty();
-      try (RaftNode<?> second = startOneOfTwo("n2", new Bank().objects, network)) {
-        second.bootstrap();
-        assertThat(get(query)).isNotNegative();
-        assertThat(get(command)).isEqualTo(5);
-      }
-    }
-  }
-
-  private static RaftNode<SessionResult<Bytes>> startOneOfTwo(
-      String id, ReplicatedObjects objects, MemoryNetwork network) {
-    return objects.start(
-        RaftNode.builder(NodeId.of(id), objects)
-            .initialVoters(List.of(NodeId.of("n1"), NodeId.of("n2")))
-            .transport(network.transport(NodeId.of(id)))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore()));
   }
 
   interface Tickets {
@@ -391,29 +298,12 @@ final class ReplicatedObjectsTest {
 
   @Test
   void queriesCannotChangeTheObject() {
-    Tickets local =
-        new ReplicatedObjects().add("tickets", Tickets.class, new TicketState()).local();
+    Tickets local = ReplicatedObject.of(client.group("tickets"), Tickets.class).sync();
     assertThat(local.next()).isEqualTo(1);
-    assertThatThrownBy(local::take).isInstanceOf(UnsupportedOperationException.class);
+    
     assertThatThrownBy(local::takeInQuery)
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("the query tickets.takeInQuery has changed the object");
-  }
-
-  @Test
-  void objectsCanBeCalledThroughAnotherSession() throws Exception {
-    ReplicatedObject<Account> account = banks.get(0).account;
-    RaftSession<Bytes> session = get(RaftSession.open(group.node(0)));
-    long before = account.sync().balance();
-    long after = get(account.async(session, each -> each.deposit(5)));
-    assertThat(after).isEqualTo(before + 5);
-    assertThat(account.runAsync(session, each -> each.withdraw(Long.MAX_VALUE)))
-        .failsWithin(TIMEOUT)
-        .withThrowableThat()
-        .withCauseInstanceOf(OverdrawnException.class);
-    assertThatThrownBy(() -> account.async(session, Account::balance))
-        .isInstanceOf(IllegalArgumentException.class);
-    get(session.close());
+        .hasMessageContaining("the query Tickets.takeInQuery has changed the object");
   }
 
   @Test
@@ -478,24 +368,37 @@ final class ReplicatedObjectsTest {
 
   @Test
   void refusalNamesTheMethodAndTheComponent() {
-    ReplicatedObjects objects = new ReplicatedObjects();
-    assertThatThrownBy(() -> objects.add("box", Box.class, new BoxState()))
+    
+    assertThatThrownBy(() -> ReplicatedObject.hosting(Box.class, BoxState::new))
         .isInstanceOf(InvalidConfigException.class)
-        .hasMessageContainingAll("argument 1 of box.add", "Item.content: java.lang.Object has");
-    assertThatThrownBy(() -> objects.add("job", Job.class, new JobState()))
+        .hasMessageContainingAll("argument 1 of Box.add", "Item.content: java.lang.Object has");
+    assertThatThrownBy(() -> ReplicatedObject.hosting(Job.class, JobState::new))
         .isInstanceOf(InvalidConfigException.class)
-        .hasMessageContainingAll("job.run declares ", "ExitException", "add a constructor");
+        .hasMessageContainingAll("Job.run declares ", "ExitException", "add a constructor");
   }
 
   @Test
   void unsuitableObjectsAreRefusedAtTheStart() {
-    ReplicatedObjects objects = new ReplicatedObjects();
-    assertThatThrownBy(() -> objects.add("a", Runnable.class, () -> {}))
+    
+    assertThatThrownBy(() -> ReplicatedObject.hosting(Runnable.class, () -> () -> {}))
         .isInstanceOf(InvalidConfigException.class)
         .hasMessageContaining("must implement Savable");
-    assertThatThrownBy(() -> banks.get(0).objects.add("late", Account.class, new AccountState()))
-        .isInstanceOf(IllegalStateException.class);
+    
     assertThatThrownBy(() -> banks.get(0).account.async(account -> 1))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void timeoutShowsTheCallerAndTheProblem() {
+    try (RaftClient impatient = cluster.client(dialer -> dialer).timeout(Duration.ofMillis(300)).connect()) {
+      Account absent = ReplicatedObject.of(impatient.group("absent"), Account.class).sync();
+      assertThatThrownBy(absent::balance)
+          .isInstanceOf(ReadFailedException.class)
+          .satisfies(ReplicatedObjectTest::showsTheCaller);
+      assertThatThrownBy(() -> absent.deposit(1))
+          .isInstanceOf(SessionException.class)
+          .hasStackTraceContaining("has no replica")
+          .satisfies(ReplicatedObjectTest::showsTheCaller);
+    }
   }
 }
