@@ -68,6 +68,11 @@ final class Hosts {
     return local.filter(service -> service.rank(group).compareTo(Rank.FOLLOWER) >= 0).map(ClientService::endpoint);
   }
 
+  /** Returns whether this process has a server that belongs to a cluster, and the endpoint is another host's. */
+  boolean isPeerOfLocalServer(String host) {
+    return local.filter(service -> service.cluster() != 0 && !service.endpoint().equals(host)).isPresent();
+  }
+
   /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
   CompletableFuture<Response> send(String host, Request request, Duration timeout) {
     local.map(ClientService::cluster).filter(own -> own != 0).ifPresent(cluster::set);

@@ -260,6 +260,9 @@ client.hosts.learn(view.metadata().endpoints());
       return endpoint + ": " + Hosts.unwrap(e).getMessage();
     }
     if (outcome instanceof Outcome.Refused<Bytes> refused) {
+      if (client.hosts.isPeerOfLocalServer(endpoint)) {
+        return endpoint + ": " + refused.reason(); // The local server needs no permission, so it decides.
+      }
       throw new IllegalStateException(refused.reason());
     } else if (outcome instanceof Outcome.Committed<Bytes> answer) {
       return answer.result().isEmpty() ? "" : endpoint + ": " + answer.result().toUtf8();

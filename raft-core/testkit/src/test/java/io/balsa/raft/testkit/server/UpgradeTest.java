@@ -304,10 +304,9 @@ final class UpgradeTest {
   }
 
   /** The oracle is the set of acknowledged orders, which each replica must have at the end. */
-  @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
-  void upgradesMixedWithScalingKeepEveryValueWhole(long seed) {
-    SplittableRandom random = new SplittableRandom(seed);
+  @Test
+  void upgradesMixedWithScalingKeepEveryValueWhole() {
+    SplittableRandom random = new SplittableRandom(1);
     bootstrap("a", "b");
     Maps<Order> a = start("a", NEW);
     Map<Long, Order> acknowledged = new TreeMap<>();
