@@ -55,9 +55,4 @@ public record NodeStatus(
   public boolean isLeader() {
     return role == Role.LEADER;
   }
-
-  /** Whether a member must add this node before it can take part. */
-  public boolean isWaitingToBeAdded() {
-    return participation == Participation.BLANK && !membership.contains(self);
-  }
 }

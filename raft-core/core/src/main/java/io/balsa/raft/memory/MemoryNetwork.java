@@ -85,10 +85,6 @@ return transport(self);
     };
   }
 
-  List<String> endpoints() {
-    return started.keySet().stream().map(NodeId::value).toList();
-  }
-
   /** Drops all messages between two hosts, including those in flight, until {@link #heal}. */
   public void cut(NodeId a, NodeId b) {
     cuts.add(new Link(a, b));

@@ -74,14 +74,8 @@ final class MemoryTransport implements Transport {
     clients = handler;
   }
 
-  @Override
-  public Optional<ClientHandler> clientHandler() {
+  Optional<ClientHandler> clientHandler() {
     return Optional.ofNullable(clients);
-  }
-
-  @Override
-  public List<String> peerEndpoints() {
-    return network.endpoints();
   }
 
   void peerLeft(NodeId peer) {

@@ -1,5 +1,4 @@
 package io.balsa.raft.spi;
-import java.util.ServiceLoader;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.Bytes;
@@ -10,6 +9,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -68,16 +68,6 @@ public interface Transport extends AutoCloseable {
    */
   default void serveClients(ClientHandler handler) {
     throw new InvalidConfigException(getClass().getName() + " can't serve clients");
-  }
-
-  /** Returns the handler that {@link #serveClients} has set. */
-  default Optional<ClientHandler> clientHandler() {
-    return Optional.empty();
-  }
-
-  /** Returns the endpoints of all known peers, at which clients look for groups. */
-  default List<String> peerEndpoints() {
-    return List.of();
   }
 
   /** Sends the messages in order, with one flush. Called on any thread. */

@@ -359,20 +359,6 @@ public final class NettyTransport implements Transport {
     acceptor.clients().serve(handler);
   }
 
-  @Override
-  public Optional<ClientHandler> clientHandler() {
-    return acceptor.clients().handler();
-  }
-
-  /** Omits former members that aren't connected, because another cluster may have their addresses by now. */
-  @Override
-  public List<String> peerEndpoints() {
-    return peers.entrySet().stream()
-        .filter(peer -> !peer.getValue().isGone() || acceptor.receivesMessagesFrom(peer.getKey()))
-        .map(peer -> peer.getValue().endpoint())
-        .toList();
-  }
-
   /** Sets the handler for the peers' {@linkplain #request requests}. Without a handler, their requests fail. */
   public void setRequestHandler(RequestHandler handler) {
     settings.deliveries().setRequestHandler(handler);

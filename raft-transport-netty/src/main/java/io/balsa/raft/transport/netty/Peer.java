@@ -18,7 +18,6 @@ final class Peer {
   private final PeerConnection messages;
   private final PeerConnection bulk;
   private final PeerConnection requests;
-  private volatile boolean isReleased;
 
   /** The peer's id, addresses and counters. */
   record Target(NodeId id, AddressRotation addresses, PeerCounters counters) {}
@@ -65,24 +64,17 @@ final class Peer {
     return messages.age();
   }
 
-  /** Returns whether this is a former member that isn't connected. */
-  boolean isGone() {
-    return isReleased && !isConnected();
-  }
-
   void open() {
     messages.open();
   }
 
   /** Stays connected to the peer. */
   void retain() {
-    isReleased = false;
     messages.reopenWhenLost(true);
   }
 
   /** From now on, connects to the peer only to send messages. */
   void release() {
-    isReleased = true;
     messages.reopenWhenLost(false);
   }
 

@@ -143,16 +143,6 @@ final class ClientConnectionTest {
   }
 
   @Test
-  void removedPeerIsNotNamedBecauseAnotherClusterMayGetItsAddress() {
-    NodeId peer = NodeId.of("b");
-    start().setEndpoint(peer, "127.0.0.1:9");
-    host.releasePeer(peer);
-    assertThat(host.peerEndpoints()).isEmpty();
-    host.retainPeer(peer);
-    assertThat(host.peerEndpoints()).containsExactly("127.0.0.1:9");
-  }
-
-  @Test
   void framesOfMembersCloseTheConnection() throws IOException {
     start().serveClients(ECHO);
     try (RawClient client = new RawClient(host.localAddress().orElseThrow())) {

@@ -7,10 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +21,7 @@ public class SimTransport implements Transport {
   private final boolean hasIoThread;
   private final boolean reportsFailures;
   private final Map<NodeId, String> endpoints = new HashMap<>();
-  private final Set<NodeId> peers = new TreeSet<>();
+  
   private @Nullable Inbound inbound;
   @Nullable ClientHandler clients;
 
@@ -78,23 +75,8 @@ public class SimTransport implements Transport {
   }
 
   @Override
-  public void retainPeer(NodeId peer) {
-    peers.add(peer);
-  }
-
-  @Override
-  public List<String> peerEndpoints() {
-    return peers.stream().flatMap(peer -> Stream.ofNullable(hostOf(peer))).toList();
-  }
-
-  @Override
   public void serveClients(ClientHandler handler) {
     clients = handler;
-  }
-
-  @Override
-  public Optional<ClientHandler> clientHandler() {
-    return Optional.ofNullable(clients);
   }
 
   /** Returns whether the transport has started, and has neither been closed nor crashed. */
