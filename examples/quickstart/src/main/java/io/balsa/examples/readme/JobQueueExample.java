@@ -1,23 +1,13 @@
 package io.balsa.examples.readme;
 
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.Caller;
-import io.balsa.raft.recipes.LeaderTask;
-import io.balsa.raft.recipes.Query;
-import io.balsa.raft.recipes.ReplicatedObject;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.recipes.Savable;
-import io.balsa.raft.server.AdminService;
+import io.balsa.raft.objects.Caller;
+import io.balsa.raft.objects.LeaderTask;
+import io.balsa.raft.objects.Query;
+import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.objects.Savable;
+import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.session.SessionStateMachine.SessionListener;
-import io.balsa.raft.transport.netty.NettyTransport;
-import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -45,7 +35,7 @@ public final class JobQueueExample {
     }
   }
 
-  /** The methods run on every node, in the same order. Queries run only on the node that calls them. */
+  /** The methods run on every replica, in the same order. Queries run on only one. */
   public interface JobQueue {
     long add(String task);
 
@@ -56,8 +46,7 @@ public final class JobQueueExample {
     /** Moves a job that has failed to the end of the queue. */
     void fail(long job, Caller worker);
 
-    /** Like fail, if this worker, a session, still has the job. */
-    void takeBack(long job, long worker);
+    
 
     @Query
     int waiting();
@@ -95,17 +84,11 @@ public final class JobQueueExample {
     public void fail(long job, Caller worker) {
       Job failed = jobOf(worker, job);
       jobs.remove(job);
-      // With a new id, because its last worker may still be running after takeBack.
+      
       jobs.put(++lastId, new Job(lastId, failed.task(), 0, failed.failures() + 1));
     }
 
-    @Override
-    public void takeBack(long job, long worker) {
-      Job found = jobs.get(job);
-      if (found != null && found.worker() == worker) {
-        fail(job, new Caller(worker));
-      }
-    }
+    
 
     private Job jobOf(Caller worker, long job) {
       Job found = jobs.get(job);
@@ -144,73 +127,37 @@ public final class JobQueueExample {
     }
   }
 
-  /** A process that adds jobs and works on them. Start one on every node. */
-  public static final class JobNode {
-    public final RaftNode<?> node;
-    public final ReplicatedObject<JobQueue> queue;
-    private final Consumer<String> handler;
+  /** Starts a host that works on jobs. */
+  public static RaftServer start(RaftServer.Builder builder, Consumer<String> handler) {
+    RaftServer server =
+        builder.group("jobs", ReplicatedObject.hosting(JobQueue.class, Jobs::new)).start();
+    ReplicatedObject<JobQueue> queue = ReplicatedObject.of(server.group("jobs"), JobQueue.class);
 
-    /**
-     * @param address the own address, as host:port
-     * @param firstMembers the same on all nodes and at each start, also after some of them have left
-     * @param handler does the work
-     */
-    public JobNode(
-        NodeId self,
-        String address,
-        Map<NodeId, InetSocketAddress> firstMembers,
-        Path data,
-        Consumer<String> handler) {
-      this.handler = handler;
-      ReplicatedObjects objects = new ReplicatedObjects();
-      queue = objects.add("jobs", JobQueue.class, new Jobs());
-      node =
-          objects.start(
-              RaftNode.builder(self, objects)
-                  .initialVoters(firstMembers.keySet())
-                  .transport(
-                      NettyTransport.builder(self).peers(firstMembers).peer(self, address).build())
-                  .logStore(FileLogStore.at(data.resolve("log")))
-                  .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots"))));
+    // example:job-worker
+    queue.whenever(
+        jobs -> jobs.waiting() > 0,
+        jobs -> jobs.take(Caller.SELF).ifPresent(job -> work(jobs, job, handler)));
+    // example:end
 
-      // Every node works on jobs.
-      queue.whenever(
-          jobs -> jobs.waiting() > 0,
-          jobs -> jobs.take(Caller.SELF).ifPresent(job -> work(jobs, job)));
-
-      // Only the leader adds reports.
-      LeaderTask.whileLeader(
-          node,
-          term -> {
-            do {
-              queue.during(term).add("report"); // refused if another node already leads
-            } while (term.pause(Duration.ofHours(1)));
-          });
-    }
-
-    private void work(JobQueue jobs, Job job) {
-      try {
-        handler.accept(job.task());
-      } catch (RuntimeException e) {
-        jobs.fail(job.id(), Caller.SELF);
-        throw e; // is logged, and this worker pauses for a second
-      }
-      jobs.finish(job.id(), Caller.SELF);
-    }
+    // example:job-leader
+    LeaderTask.Body addReports =
+        term -> {
+          do {
+            queue.during(term).add("report");
+          } while (term.pause(Duration.ofHours(1)));
+        };
+    server.onOpen("jobs", node -> LeaderTask.whileLeader(node, addReports));
+    // example:end
+    return server;
   }
 
-  /**
-   * Starts a node. The arguments are its id, its address, the first members, and a directory, for
-   * example {@code n1 10.0.0.1:2380 n1=10.0.0.1:2380,n2=10.0.0.2:2380,n3=10.0.0.3:2380 /var/lib/jobs}.
-   */
-  public static void main(String[] args) {
-    Map<NodeId, InetSocketAddress> firstMembers = NettyTransport.parseAddresses(args[2]);
-    JobNode jobs =
-        new JobNode(
-            NodeId.of(args[0]), args[1], firstMembers, Path.of(args[3]), System.out::println);
-    jobs.node.bindToProcess(); // The process ends with the node, and closes it first.
-    // Without TLS, everyone who reaches the node's port can administer it.
-    ClientService.on(jobs.node.transport())
-        .administration(AdminService.of(jobs.node, certificate -> true));
+  private static void work(JobQueue jobs, Job job, Consumer<String> handler) {
+    try {
+      handler.accept(job.task());
+    } catch (RuntimeException e) {
+      jobs.fail(job.id(), Caller.SELF);
+      throw e; // is logged, and this worker pauses for a second
+    }
+    jobs.finish(job.id(), Caller.SELF);
   }
 }

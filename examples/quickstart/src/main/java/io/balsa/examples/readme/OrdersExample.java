@@ -1,16 +1,13 @@
 package io.balsa.examples.readme;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import com.sun.net.httpserver.HttpServer;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.recipes.ReplicatedObject;
-import io.balsa.raft.recipes.Savable;
-import java.io.IOException;
-import java.net.InetSocketAddress;
+import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.objects.Savable;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.RaftService;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
+import java.util.concurrent.CompletableFuture;
 
 /** Recognizes repeated requests of clients. docs/library/replicated-objects.md contains the code between the markers. */
 public final class OrdersExample {
@@ -62,33 +59,19 @@ public final class OrdersExample {
 
   // example:end
 
-  /** Serves {@code POST /orders/KEY}. If a client gets no answer, it repeats the request, also on another node. */
-  public static HttpServer serve(
-      RaftNode<?> node, ReplicatedObject<Orders> orders, InetSocketAddress address)
-      throws IOException {
-    HttpServer server = HttpServer.create(address, 0);
-    server.setExecutor(Executors.newCachedThreadPool());
-    server.createContext(
-        "/orders/",
-        request -> {
-          String key = request.getRequestURI().getPath().substring("/orders/".length());
-          String item = new String(request.getRequestBody().readAllBytes(), UTF_8);
-          int status = 200;
-          String answer;
-          try {
-            answer = "order " + orders.sync().order(key, item);
-          } catch (RuntimeException e) {
-            status = 503; // the order may still take effect
-            answer = e.toString();
-          }
-          try (request) {
-            byte[] body = answer.getBytes(UTF_8);
-            request.sendResponseHeaders(status, body.length);
-            request.getResponseBody().write(body);
-          }
-        });
-    node.beforeClose(() -> server.stop(1));
-    server.start();
-    return server;
+  static RaftServer host(RaftServer.Builder builder) {
+    // example:orders-host
+    builder.group("orders", ReplicatedObject.hosting(Orders.class, OrderBook::new));
+    // example:end
+    return builder.start();
+  }
+
+  static List<Long> orderTwice(RaftService service, String key) {
+    // example:orders-call
+    ReplicatedObject<Orders> orders = ReplicatedObject.of(service.group("orders"), Orders.class);
+    long number = orders.sync().order(key, "tea");
+    CompletableFuture<Long> later = orders.async(book -> book.order(key, "tea"));
+    // example:end
+    return List.of(number, later.join());
   }
 }

@@ -7,46 +7,37 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.balsa.examples.readme.JobQueueExample.JobQueue;
-import io.balsa.examples.readme.JobQueueExample.Jobs;
 import io.balsa.kv.testkit.process.FreePorts;
-import io.balsa.raft.Outcome;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.memory.MemoryLogStore;
-import io.balsa.raft.memory.MemorySnapshotStore;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.Caller;
-import io.balsa.raft.recipes.LeaderTask;
-import io.balsa.raft.recipes.ReplicatedObject;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.transport.netty.NettyTransport;
-import java.net.InetSocketAddress;
+import io.balsa.raft.objects.ReplicatedObject;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftServer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Operators must be able to trust that a warning of Balsa is about a problem. */
 @Timeout(120)
 class HealthyClusterTest {
-  private static final NodeId ADDED = NodeId.of("n4");
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-  private final Map<NodeId, InetSocketAddress> firstMembers = new TreeMap<>();
-  private final Map<NodeId, Member> members = new TreeMap<>();
-  private final Map<NodeId, MemoryLogStore> logs = new TreeMap<>();
+  private final Map<String, RaftServer> servers = new TreeMap<>();
+  private final BlockingQueue<String> done = new LinkedBlockingQueue<>();
   private final ListAppender<ILoggingEvent> log = new ListAppender<>();
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.balsa");
 
-  private record Member(RaftNode<?> node, ReplicatedObject<JobQueue> queue) {}
+  @TempDir private Path dir;
 
   @BeforeEach
   void captureLog() {
@@ -59,7 +50,7 @@ class HealthyClusterTest {
 
   @AfterEach
   void closeAll() {
-    members.values().parallelStream().forEach(member -> member.node().close());
+    servers.values().parallelStream().forEach(RaftServer::close);
     logger.setLevel(null);
     logger.setAdditive(true);
     logger.detachAppender(log);
@@ -68,80 +59,37 @@ class HealthyClusterTest {
   @Test
   void restartJoinAndLeaveCauseNoWarning() throws InterruptedException {
     List<Integer> ports = FreePorts.take(4);
-    for (int i = 1; i <= 3; i++) {
-      firstMembers.put(NodeId.of("n" + i), address(ports.get(i - 1)));
+    String seeds = "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d".formatted(ports.get(0), ports.get(1), ports.get(2));
+    List.of("n1", "n2", "n3").forEach(name -> start(name, seeds));
+    RaftAdmin admin = server("n1").admin();
+    admin.bootstrap();
+    admin.awaitReady(PATIENCE);
+    assertThat(done.take()).isEqualTo("report");
+
+    server("n2").close();
+    start("n2", seeds);
+    admin.awaitReady(PATIENCE);
+
+    String added = "127.0.0.1:" + ports.get(3);
+    start("n4", seeds + ",n4=" + added);
+    admin.addHost("n4", added);
+    admin.awaitReady(PATIENCE);
+    admin.removeHost("n3");
+    admin.awaitReady(PATIENCE);
+    server("n3").close();
+
+    ReplicatedObject.of(server("n4").group("jobs"), JobQueue.class).sync().add("task");
+    while (!done.take().equals("task")) {
+      assertThat(server("n4").stopped()).isNotDone();
     }
-    firstMembers.forEach(this::start);
-    for (Member member : members.values()) {
-      assertThat(member.queue().sync().waiting()).isNotNegative();
-    }
-
-    NodeId restarted = leader();
-    member(restarted).node().close();
-    start(restarted, Objects.requireNonNull(firstMembers.get(restarted)));
-    assertThat(member(restarted).queue().sync().add("task")).isPositive();
-
-    // The new process calls the members before it is added.
-    start(ADDED, address(ports.get(3)));
-    await(() -> isLogged("refused a connection from n4 at 127.0.0.1"));
-    RaftNode<?> leading = member(leader()).node();
-    assertThat(leading.addMember(ADDED, "127.0.0.1:" + ports.get(3)).join())
-        .isInstanceOf(Outcome.Committed.class);
-    await(() -> leading.status().membership().voters().contains(ADDED));
-
-    leading.leave();
-    assertThat(leading.status().isLeader()).as("still leads after it has left").isFalse();
-    leading.close();
-    members.remove(leading.status().self());
-    assertThat(member(ADDED).queue().sync().add("task")).isPositive();
-
     assertThat(log.list).noneMatch(line -> line.getLevel().isGreaterOrEqual(Level.WARN));
   }
 
-  private Member member(NodeId id) {
-    return Objects.requireNonNull(members.get(id));
+  private RaftServer server(String name) {
+    return Objects.requireNonNull(servers.get(name));
   }
 
-  private static InetSocketAddress address(int port) {
-    return new InetSocketAddress("127.0.0.1", port);
-  }
-
-  private void start(NodeId self, InetSocketAddress address) {
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedObject<JobQueue> queue = objects.add("jobs", JobQueue.class, new Jobs());
-    MemoryLogStore before = logs.get(self);
-    MemoryLogStore stored = before == null ? new MemoryLogStore() : before.reopen();
-    logs.put(self, stored);
-    RaftNode<?> node =
-        objects.start(
-            RaftNode.builder(self, objects)
-                .initialVoters(firstMembers.keySet())
-                .transport(
-                    NettyTransport.builder(self).peers(firstMembers).peer(self, address).build())
-                .logStore(stored)
-                .snapshotStore(new MemorySnapshotStore()));
-    queue.whenever(
-        jobs -> jobs.waiting() > 0,
-        jobs -> jobs.take(Caller.SELF).ifPresent(job -> jobs.finish(job.id(), Caller.SELF)));
-    LeaderTask.whileLeader(node, term -> queue.during(term).add("report"));
-    members.put(self, new Member(node, queue));
-  }
-
-  private NodeId leader() {
-    return members.values().iterator().next().node().awaitLeader(Duration.ofSeconds(60));
-  }
-
-  private boolean isLogged(String part) {
-    return log.list.stream().anyMatch(line -> line.getFormattedMessage().contains(part));
-  }
-
-  private void await(BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    CountDownLatch never = new CountDownLatch(1);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline || never.await(5, TimeUnit.MILLISECONDS)) {
-        throw new AssertionError("timed out; the log is: " + log.list);
-      }
-    }
+  private void start(String name, String seeds) {
+    servers.put(name, JobQueueExample.start(RaftServer.builder(name, dir.resolve(name), seeds), done::add));
   }
 }

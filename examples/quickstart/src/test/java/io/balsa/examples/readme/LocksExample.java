@@ -1,14 +1,9 @@
 package io.balsa.examples.readme;
 
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.recipes.FencedLock;
-import io.balsa.raft.recipes.LeaderElection;
-import io.balsa.raft.recipes.LockHold;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.transport.netty.NettyDialer;
+import io.balsa.raft.server.FencedLock;
+import io.balsa.raft.server.LeaderElection;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.ReplicatedLocks;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -20,7 +15,7 @@ abstract class LocksExample {
     void stop();
   }
 
-  abstract void use(ReplicatedLocks locks);
+  
 
   abstract void ship(long id, long token);
 
@@ -63,19 +58,5 @@ abstract class LocksExample {
     return address;
   }
 
-  void serve(ReplicatedObjects objects, RaftNode<?> node) {
-    // example:locks-serve
-    objects.serve(ClientService.on(node.transport())); // on each member, after objects.start
-    // example:end
-  }
-
-  void connect() {
-    // example:locks-client
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedLocks locks = objects.addLocks("locks");
-    RaftClient client = RaftClient.connect(NettyDialer.plaintext(), "a:7000,b:7000,c:7000");
-    objects.connect(client).join(); // waits for the group; client.close() also closes the objects
-    // example:end
-    use(locks);
-  }
+  
 }

@@ -2,42 +2,29 @@ package io.balsa.examples.readme;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.balsa.examples.readme.OrdersExample.OrderBook;
-import io.balsa.examples.readme.OrdersExample.Orders;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.memory.MemoryLogStore;
 import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.memory.MemorySnapshotStore;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.ReplicatedObject;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
-import java.util.Set;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the orders of docs/library/replicated-objects.md. */
 class OrdersTest {
-  // example:memory-node
-  /** Starts a node without files and sockets. All nodes of a test share the network. */
-  static RaftNode<?> start(
-      ReplicatedObjects objects, NodeId self, Set<NodeId> members, MemoryNetwork network) {
-    return objects.start(
-        RaftNode.builder(self, objects)
-            .initialVoters(members)
-            .transport(network.transport(self))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore()));
+  @Test
+  void clientOrdersOnce(@TempDir Path dir) {
+    // example:memory-server
+    MemoryNetwork network = new MemoryNetwork();
+    RaftServer.Builder builder = RaftServer.builder("n1", dir, "n1=n1").network(network);
+    RaftClient client = RaftClient.builder("n1").network(network).connect();
+    // example:end
+    try (RaftServer server = OrdersExample.host(builder);
+        client) {
+      server.admin().bootstrap();
+      assertThat(OrdersExample.orderTwice(client, "key")).containsExactly(1L, 1L);
+    }
   }
-
-  // example:end
 
   @Test
   void repeatedRequestReturnsTheSameOrder() {
@@ -48,28 +35,6 @@ class OrdersTest {
     OrderBook restored = new OrderBook();
     restored.load(book.save());
     assertThat(restored.order("a", "tea")).isEqualTo(first);
-  }
-
-  @Test
-  void stateHasSupportedTypes() {
-    new ReplicatedObjects().add("orders", Orders.class, new OrderBook());
-  }
-
-  @Test
-  void clientsOrderOverHttp() throws IOException, InterruptedException {
-    NodeId self = NodeId.of("n1");
-    ReplicatedObjects objects = new ReplicatedObjects();
-    ReplicatedObject<Orders> orders = objects.add("orders", Orders.class, new OrderBook());
-    try (RaftNode<?> node = start(objects, self, Set.of(self), new MemoryNetwork())) {
-      HttpServer server = OrdersExample.serve(node, orders, new InetSocketAddress("127.0.0.1", 0));
-      URI uri = URI.create("http://127.0.0.1:" + server.getAddress().getPort() + "/orders/k1");
-      HttpRequest order = HttpRequest.newBuilder(uri).POST(BodyPublishers.ofString("tea")).build();
-      for (int i = 0; i < 2; i++) {
-        HttpResponse<String> response =
-            HttpClient.newHttpClient().send(order, BodyHandlers.ofString());
-        assertThat(response.body()).isEqualTo("order 1");
-      }
-    }
   }
 
   @Test

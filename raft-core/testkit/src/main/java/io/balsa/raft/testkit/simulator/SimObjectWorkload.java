@@ -50,7 +50,7 @@ public abstract class SimObjectWorkload<T>
   }
 
   /** Like {@link #async}, for methods without a result. */
-  protected final CompletableFuture<?> runAsync(RaftSession<Bytes> session, ReplicatedObject.VoidCall<T> call) {
+  protected final CompletableFuture<Object> runAsync(RaftSession<Bytes> session, ReplicatedObject.VoidCall<T> call) {
     return async(session, object -> run(call, object));
   }
 
