@@ -42,6 +42,9 @@ final class Hosts {
   private final Set<String> foreign = ConcurrentHashMap.newKeySet();
   private final Map<String, Long> namedAt = new HashMap<>();
 
+  /** What the leader of a group has named last. Other hosts may have been removed long ago. */
+  private volatile List<String> namedByLeader = List.of();
+
   /** @param local the server in this process, which is called without the network */
   Hosts(Dialer dialer, RaftRuntime runtime, List<String> seeds, Optional<ClientService> local) {
     this.dialer = dialer;
@@ -61,6 +64,12 @@ final class Hosts {
     all.addAll(seeds);
     all.addAll(new TreeSet<>(namedAt.keySet()));
     return all;
+  }
+
+  /** Returns whether the client has met a cluster that has no host at this endpoint. */
+  boolean isOutside(String endpoint) {
+    List<String> named = namedByLeader;
+    return !named.isEmpty() && !named.contains(endpoint);
   }
 
   /** Returns the endpoint of the local server, if its replica of the group knows a leader. */
@@ -107,6 +116,9 @@ final class Hosts {
   private Response learn(String host, Response response) {
     if (response.cluster() != 0 && response.outcome() instanceof Outcome.Committed<Bytes> peers) {
       learn(Stream.concat(Stream.of(host), peers.result().toUtf8().lines()).toList());
+      if (response.rank() == Rank.LEADER) {
+        namedByLeader = peers.result().toUtf8().lines().toList();
+      }
     }
     return response;
   }

@@ -94,7 +94,7 @@ final Calls calls;
 
   private void discover() {
     for (String host : hosts.known()) {
-      var unused = hosts.locate(host, "");
+      var unused = hosts.locate(host, ReplicatedLocks.GROUP);
     }
     lane.schedule(DISCOVERY_PAUSE, this::discover);
   }
