@@ -5,6 +5,7 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -105,6 +106,15 @@ public interface Transport extends AutoCloseable {
 
     /** Returns a new dialer. */
     Dialer dialer();
+
+    /**
+     * Returns this kind of network for a client with TLS. The files are in PEM format.
+     *
+     * @throws InvalidConfigException if a file is invalid, or the network has no TLS
+     */
+    default Network forClient(Path certificate, Path key, Path trustedAuthorities) {
+      throw new InvalidConfigException(getClass().getName() + " has no TLS");
+    }
   }
 
   /** Answers the requests of clients, which aren't members and can't send Raft's messages. */

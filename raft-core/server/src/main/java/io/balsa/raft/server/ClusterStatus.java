@@ -46,6 +46,24 @@ public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<G
     return String.join("\n\n", Stream.concat(Stream.of(summary), pending.stream()).collect(Collectors.joining("\n- ")), table(hostRows), table(groupRows));
   }
 
+  /** Returns one line of JSON, whose names are those of these records, and {@code isReady}. The id of the cluster is a string. */
+  String toJson() {
+    Stream<String> hostObjects = hosts.stream().map(host ->
+        "{\"name\":%s,\"endpoint\":%s,\"answers\":%s,\"isWitness\":%s,\"isLeaving\":%s}".formatted(quote(host.name), quote(host.endpoint), host.answers, host.isWitness, host.isLeaving));
+    Stream<String> groupObjects = groups.stream().map(group ->
+        "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"isDeleted\":%s}".formatted(quote(group.name), quote(group.places), quote(group.ready), group.leader.map(ClusterStatus::quote).orElse("null"), group.isDeleted));
+    return "{\"cluster\":%s,\"replicas\":%s,\"isReady\":%s,\"pending\":%s,\"hosts\":%s,\"groups\":%s}"
+        .formatted(quote(HostIdentity.format(cluster)), replicas, isReady(), quote(pending), hostObjects.toList(), groupObjects.toList());
+  }
+
+  private static List<String> quote(List<String> texts) {
+    return texts.stream().map(ClusterStatus::quote).toList();
+  }
+
+  private static String quote(String text) {
+    return text.chars().mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\' ? "\\u%04x".formatted(c) : Character.toString(c)).collect(Collectors.joining("", "\"", "\""));
+  }
+
   private static String table(List<List<String>> rows) {
     String format =
         IntStream.range(0, rows.get(0).size())

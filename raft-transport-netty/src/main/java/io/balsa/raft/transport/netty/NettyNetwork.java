@@ -1,12 +1,15 @@
 package io.balsa.raft.transport.netty;
-import java.util.function.Consumer;
+
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeId;
-import java.util.Optional;
-import io.balsa.raft.transport.netty.tls.TlsContexts;
 import io.balsa.raft.spi.Transport;
-
 import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.transport.netty.tls.ReloadingTls;
+import io.balsa.raft.transport.netty.tls.TlsContexts;
+import io.balsa.raft.transport.netty.tls.TlsSettings;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Connects servers and clients over TCP, with or without TLS. Immutable. */
 public final class NettyNetwork implements Transport.Network {
@@ -38,6 +41,11 @@ throw new InvalidConfigException("a server with TLS needs a PeerIdentity: call N
   /** Returns this network with further settings for a server, such as {@code transport -> transport.bind("0.0.0.0:7000")}. */
   public NettyNetwork with(Consumer<NettyTransportBuilder> more) {
     return new NettyNetwork(tls, settings.andThen(more));
+  }
+
+  @Override
+  public NettyNetwork forClient(Path certificate, Path key, Path trustedAuthorities) {
+    return tls(ReloadingTls.load(TlsSettings.builder().certificate(certificate, key).trustedAuthorities(trustedAuthorities).build()));
   }
 
   @Override

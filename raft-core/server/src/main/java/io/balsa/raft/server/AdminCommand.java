@@ -1,0 +1,118 @@
+package io.balsa.raft.server;
+
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.spi.Transport.Network;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The command line of {@link RaftAdmin}: {@code java -cp 'lib/*' io.balsa.raft.server.AdminCommand --help}. */
+public final class AdminCommand {
+  private static final String USAGE =
+      """
+      Usage: AdminCommand [OPTION...] HOST:PORT[,HOST:PORT...] COMMAND
+
+        status                      shows the hosts, the groups, and what is pending
+        await-ready                 waits until nothing is pending
+        bootstrap                   makes a cluster of new hosts; only at the installation
+        add-host NAME HOST:PORT     adds a host, or changes its endpoint
+        remove-host NAME            moves its replicas to other hosts, and removes it
+        set-replicas COUNT          sets the number of voters in each group
+        create-group NAME           also: delete-group, undelete-group
+        restore-group NAME [TIME]   creates it from the archive, up to a time like 2030-01-31T12:00:00Z
+        recover LOST_HOST[,...]     recovers groups without a majority; CAN LOSE COMMANDS
+
+        --json                      prints the status as JSON
+        --timeout=SECONDS           gives up after this time (default: 30)
+        --cert=FILE --key=FILE --cacert=FILE   connects with TLS; PEM files
+        --verbose                   logs to standard error
+
+      Exit code: 0 done, 1 refused or not finished, 2 wrong usage, 3 the status isn't ready.
+      """;
+
+  private AdminCommand() {}
+
+  public static void main(String[] args) {
+    PrintStream out = System.out;
+    System.setOut(System.err); // The application's logger may write to standard output.
+    if (!List.of(args).contains("--verbose")) {
+      System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+      System.setProperty("slf4j.internal.verbosity", "WARN");
+    }
+    System.exit(run(List.of(args), out, System.err));
+  }
+
+  /** Executes a command line, and returns its exit code. Blocks. */
+  public static int run(List<String> args, PrintStream out, PrintStream err) {
+    Map<String, String> options = new TreeMap<>();
+    List<String> words = new ArrayList<>();
+    try {
+      for (String arg : args) {
+        if (arg.matches("-h|--(help|json|verbose|(timeout|cert|key|cacert)=.+)")) {
+          options.put(arg.replaceFirst("=.*", ""), arg.substring(arg.indexOf('=') + 1));
+        } else {
+          require(!arg.startsWith("--"), "unknown option " + arg);
+          words.add(arg);
+        }
+      }
+      if (options.containsKey("--help") || options.containsKey("-h")) {
+        out.print(USAGE);
+        return 0;
+      }
+      require(words.size() >= 2, "name the endpoints of some hosts, and a command");
+      Duration timeout = Duration.ofSeconds(Integer.parseUnsignedInt(options.getOrDefault("--timeout", "30")));
+      try (RaftClient client = RaftClient.builder(words.get(0)).network(network(options)).timeout(timeout).connect()) {
+        return execute(client, words.get(1), words.subList(2, words.size()), options.containsKey("--json"), out);
+      }
+    } catch (IllegalArgumentException | InvalidConfigException | DateTimeException e) {
+      err.println(e.getMessage() + "; see --help");
+      return 2;
+    } catch (IllegalStateException e) {
+      err.println(e.getMessage());
+      return 1;
+    }
+  }
+
+  private static Network network(Map<String, String> options) {
+    List<Path> files = Stream.of("--cert", "--key", "--cacert").filter(options::containsKey).map(options::get).map(Path::of).toList();
+    require(files.isEmpty() || files.size() == 3, "TLS needs --cert, --key and --cacert");
+    return files.isEmpty() ? Network.byDefault() : Network.byDefault().forClient(files.get(0), files.get(1), files.get(2));
+  }
+
+  private static int execute(RaftClient client, String command, List<String> args, boolean isJson, PrintStream out) {
+    RaftAdmin admin = client.admin();
+    switch (command + "/" + args.size()) {
+      case "status/0" -> {
+        ClusterStatus status = admin.status();
+        out.println(isJson ? status.toJson() : status.toString());
+        return status.isReady() ? 0 : 3;
+      }
+      case "await-ready/0" -> admin.awaitReady(client.timeout());
+      case "bootstrap/0" -> admin.bootstrap();
+      case "add-host/2" -> admin.addHost(args.get(0), args.get(1));
+      case "remove-host/1" -> admin.removeHost(args.get(0));
+      case "set-replicas/1" -> admin.setReplicas(Integer.parseInt(args.get(0)));
+      case "create-group/1" -> admin.createGroup(args.get(0));
+      case "delete-group/1" -> admin.deleteGroup(args.get(0));
+      case "undelete-group/1" -> admin.undeleteGroup(args.get(0));
+      case "restore-group/1" -> admin.restoreGroup(args.get(0), Instant.MAX);
+      case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
+      case "recover/1" -> out.println("recovered: " + admin.recover(List.of(args.get(0).split(","))));
+      default -> throw new IllegalArgumentException("there is no command " + command + " with " + args.size() + " arguments");
+    }
+    return 0;
+  }
+
+  private static void require(boolean condition, String advice) {
+    if (!condition) {
+      throw new IllegalArgumentException(advice);
+    }
+  }
+}
