@@ -12,7 +12,7 @@ metadata: {name: billing}
 spec:
   serviceName: billing-pods
   replicas: 3
-  podManagementPolicy: Parallel # The first election needs all voters.
+  podManagementPolicy: Parallel # No pod is ready before the bootstrap, which needs all three.
   minReadySeconds: 75 # DNS caches must forget the old address before the next pod is updated.
   selector:
     matchLabels: {app: billing}

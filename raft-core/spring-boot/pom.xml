@@ -12,7 +12,7 @@
 
   <artifactId>balsa-spring-boot-starter</artifactId>
   <name>Balsa: Spring Boot starter</name>
-  <description>Runs a Raft node in a Spring Boot application, with locks, health, metrics and a graceful shutdown.</description>
+  <description>Runs a Raft server or client in a Spring Boot application, with locks, health, metrics and a graceful shutdown.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>
@@ -53,7 +53,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-recipes</artifactId>
+      <artifactId>balsa-raft-server</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -87,6 +87,12 @@
       <artifactId>shedlock-core</artifactId>
       <version>${shedlock.version}</version>
       <optional>true</optional>
+    </dependency>
+    <!-- Annotations of Spring Boot's health classes, without which the compiler warns. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-annotations</artifactId>
+      <scope>provided</scope>
     </dependency>
     <!-- Only to compile the health indicator for Spring Boot 4. -->
     <dependency>

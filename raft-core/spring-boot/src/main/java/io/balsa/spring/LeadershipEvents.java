@@ -1,8 +1,8 @@
 package io.balsa.spring;
 
-import io.balsa.raft.recipes.LeaderElection;
-import io.balsa.raft.recipes.LockHold;
-import io.balsa.raft.recipes.ReplicatedLocks;
+import io.balsa.raft.server.LeaderElection;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.ReplicatedLocks;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -44,7 +44,7 @@ final class LeadershipEvents implements SmartLifecycle {
     String application =
         context.getEnvironment().getProperty("spring.application.name", "application");
     return locks.elect(
-        "roles/" + application + "/" + role, properties.nodeId(), hold -> lead(role, hold));
+        "roles/" + application + "/" + role, properties.name(), hold -> lead(role, hold));
   }
 
   private void lead(String role, LockHold hold) {

@@ -1,7 +1,7 @@
 package io.balsa.spring;
 
-import io.balsa.raft.recipes.FencedLock;
-import io.balsa.raft.recipes.ReplicatedLocks;
+import io.balsa.raft.server.FencedLock;
+import io.balsa.raft.server.ReplicatedLocks;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;

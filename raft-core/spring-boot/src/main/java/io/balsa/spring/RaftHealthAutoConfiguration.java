@@ -1,6 +1,6 @@
 package io.balsa.spring;
 
-import io.balsa.raft.RaftNode;
+import io.balsa.raft.server.RaftServer;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -9,11 +9,11 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Adds the node to Actuator's health: up, out of service without a leader, or down if it has stopped. Spring Boot 4
+ * Adds the server to Actuator's health: up, out of service while it isn't ready, or down after a failure. Spring Boot 4
  * moved the health classes to other packages, so there is a configuration for each version.
  */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
-@ConditionalOnBean(RaftNode.class)
+@ConditionalOnBean(RaftServer.class)
 public class RaftHealthAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
@@ -21,12 +21,11 @@ public class RaftHealthAutoConfiguration {
   @ConditionalOnEnabledHealthIndicator("raft")
   static class Boot3 {
     @Bean
-    org.springframework.boot.actuate.health.HealthIndicator raftHealthIndicator(RaftNode<?> node) {
-      var check = RaftHealth.of(node);
+    org.springframework.boot.actuate.health.HealthIndicator raftHealthIndicator(RaftServer server, RaftHealth health) {
       return () -> {
-        RaftHealth health = check.get();
-        return org.springframework.boot.actuate.health.Health.status(health.status())
-            .withDetails(health.details())
+        RaftHealth.Report report = health.check(server);
+        return org.springframework.boot.actuate.health.Health.status(report.status())
+            .withDetails(report.details())
             .build();
       };
     }
@@ -39,12 +38,11 @@ public class RaftHealthAutoConfiguration {
   static class Boot4 {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator raftHealthIndicator(
-        RaftNode<?> node) {
-      var check = RaftHealth.of(node);
+        RaftServer server, RaftHealth health) {
       return () -> {
-        RaftHealth health = check.get();
-        return org.springframework.boot.health.contributor.Health.status(health.status())
-            .withDetails(health.details())
+        RaftHealth.Report report = health.check(server);
+        return org.springframework.boot.health.contributor.Health.status(report.status())
+            .withDetails(report.details())
             .build();
       };
     }

@@ -1,6 +1,6 @@
 package io.balsa.spring;
 
-import io.balsa.raft.recipes.JobLeases;
+import io.balsa.raft.server.JobLeases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,11 +1,9 @@
 package io.balsa.spring;
 
-import io.balsa.raft.recipes.JobLeases;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.spring.RaftAutoConfiguration.StarterObjects;
+import io.balsa.raft.server.JobLeases;
+import io.balsa.raft.server.ReplicatedLocks;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
@@ -18,7 +16,6 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /** Offers the locks to Spring Integration and ShedLock, if they are on the class path and have no other provider. */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
-@ConditionalOnBean(StarterObjects.class)
 public class RaftLocksAutoConfiguration {
   private static final String DISTRIBUTED_LOCK =
       "org.springframework.integration.support.locks.DistributedLock";

@@ -1,23 +1,36 @@
 package io.balsa.spring;
 
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.recipes.RaftMeters;
+import io.balsa.raft.server.RaftMeters;
+import io.balsa.raft.server.RaftServer;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Registers the metrics {@code balsa.raft.*}. */
+/** Registers the metrics {@code balsa.raft.*} of each replica. */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
-@ConditionalOnBean(RaftNode.class)
 public class RaftMetricsAutoConfiguration {
 
   @Bean
-  @ConditionalOnMissingBean
-  RaftMeters raftMetrics(RaftNode<?> node) {
-    return new RaftMeters(node);
+  ReplicaMeters raftMetrics() {
+    return new ReplicaMeters();
+  }
+
+  /** Has a registry of its own, because replicas can open before the application's registry exists. */
+  static final class ReplicaMeters implements MeterBinder, RaftServerCustomizer {
+    private final CompositeMeterRegistry meters = new CompositeMeterRegistry();
+
+    @Override
+    public void customize(RaftServer.Builder server) {
+      server.onOpen((group, node) -> new RaftMeters(group, node).bindTo(meters));
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+      meters.add(registry);
+    }
   }
 }

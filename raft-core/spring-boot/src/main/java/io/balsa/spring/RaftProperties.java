@@ -1,71 +1,91 @@
 package io.balsa.spring;
 
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.transport.netty.tls.CertificateNames;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The properties below {@code balsa.raft}. Set one of {@code stateful-set.service}, {@code peers} and {@code servers}. All
- * other settings of a node are in {@link io.balsa.raft.model.RaftConfig}, which can be defined as a bean.
+ * The properties below {@code balsa.raft}. Set one of {@code stateful-set.service}, {@code seeds} and {@code servers}. For other
+ * settings, define a {@link RaftServerCustomizer}. No property creates a cluster.
  *
- * @param nodeId the id of this process's node: the name of its pod, or one of the keys of {@code peers}
- * @param peers the address of each member as {@code host:port}, by node id. This node listens on its own address
- * @param servers the comma-separated addresses of a group of which this process is only a client
- * @param clusterId members and clients with different ids refuse each other
- * @param dataDir the directory for the log and the snapshots. Never share it between nodes
- * @param joinExisting whether the node joins an existing group, instead of forming a new one with {@code peers}. Has no
- *     effect if the directory already contains data
- * @param serveClients whether processes that aren't members may use the locks and objects
+ * @param name the name of this host: that of its pod, or one in the seeds
+ * @param seeds the names and endpoints of this host and of others, such as n1=a:2380,n2=b:2380,n3=c:2380
+ * @param servers the comma-separated endpoints of a cluster of which this process is only a client
+ * @param dataDir the data directory of this host. Never share it
+ * @param replicas the number of voters in each group of a new cluster
+ * @param administrators the common names of the certificates that may change the cluster, or * for every client
+ * @param timeout how long commands and queries are retried
  * @param lockTtl how long the locks and roles of a silent process remain taken
  * @param leaderRoles the roles for which Spring Integration's leadership events are published
  */
 @ConfigurationProperties(prefix = "balsa.raft", ignoreUnknownFields = false)
 public record RaftProperties(
-    @DefaultValue("") String nodeId,
-    @DefaultValue Map<String, String> peers,
+    @DefaultValue("") String name,
+    @DefaultValue("") String seeds,
     @Nullable Pods statefulSet,
     @DefaultValue("") String servers,
-    @DefaultValue("0") long clusterId,
     @DefaultValue("raft") Path dataDir,
-    @DefaultValue("false") boolean joinExisting,
-    @DefaultValue("false") boolean serveClients,
+    @DefaultValue("3") int replicas,
+    @DefaultValue List<String> administrators,
+    @DefaultValue("30s") Duration timeout,
     @DefaultValue("15s") Duration lockTtl,
     @DefaultValue("leader") List<String> leaderRoles) {
 
   /**
-   * The StatefulSet whose pods are the members.
+   * The StatefulSet whose first pods are the hosts.
    *
-   * @param service the DNS name of the headless service, and the port of the pods, as {@code name:port}
-   * @param voters how many pods vote, starting with the first. Never scale below this number
-   * @param removeAfter how long one of the other pods may be silent until it is removed from the group
+   * @param service the DNS name of the headless service, and the port of the pods, as name:port
+   * @param hosts how many pods store data. Never scale below this number
    */
-  public record Pods(
-      @DefaultValue("") String service,
-      @DefaultValue("3") int voters,
-      @DefaultValue("1m") Duration removeAfter) {}
+  public record Pods(@DefaultValue("") String service, @DefaultValue("3") int hosts) {
+    String seed(String pod) {
+      return pod + "=" + pod + "." + service;
+    }
+  }
 
-  public RaftProperties {
+  RaftClient.Builder client() {
+    requireOneSource();
+    return RaftClient.builder(servers).timeout(timeout);
+  }
+
+  RaftServer.Builder server() {
+    requireOneSource();
+    return (statefulSet == null ? host() : pod(statefulSet)).replicas(replicas).allowAdministration(this::isAdministrator);
+  }
+
+  private RaftServer.Builder host() {
+    require(!name.isEmpty(), "set balsa.raft.name to the name of this host in balsa.raft.seeds");
+    return RaftServer.builder(name, dataDir, seeds);
+  }
+
+  private RaftServer.Builder pod(Pods set) {
+    require(name.matches(".+-\\d+"), "set balsa.raft.name to the name of the pod, such as app-0; it is '" + name + "'");
+    require(set.service().contains(":"), "set balsa.raft.stateful-set.service to name:port");
+    require(set.hosts() > 0, "balsa.raft.stateful-set.hosts must be at least 1");
+    String prefix = name.substring(0, name.lastIndexOf('-') + 1);
+    String hosts = IntStream.range(0, set.hosts()).mapToObj(n -> set.seed(prefix + n)).collect(Collectors.joining(","));
+    return RaftServer.builder(name, dataDir, set.seed(name)).hosts(hosts);
+  }
+
+  boolean isAdministrator(Optional<X509Certificate> client) {
+    return administrators.contains("*") || client.flatMap(CertificateNames::commonName).filter(administrators::contains).isPresent();
+  }
+
+  private void requireOneSource() {
     require(
-        Stream.of(statefulSet != null, !peers.isEmpty(), !servers.isEmpty())
-                .filter(set -> set)
-                .count()
-            == 1,
-        "set exactly one of balsa.raft.stateful-set.service, balsa.raft.peers.ID and balsa.raft.servers");
-    require(
-        peers.isEmpty() || peers.containsKey(nodeId),
-        "set balsa.raft.node-id to the id of this node, and balsa.raft.peers.ID to host:port for each"
-            + " member, including this node");
-    require(
-        statefulSet == null || (!nodeId.isEmpty() && statefulSet.service().contains(":")),
-        "set balsa.raft.node-id to the name of the pod, and balsa.raft.stateful-set.service to name:port");
-    require(!joinExisting || !peers.isEmpty(), "balsa.raft.join-existing needs balsa.raft.peers");
-    require(!serveClients || servers.isEmpty(), "only members can set balsa.raft.serve-clients");
-    peers = Map.copyOf(peers);
+        Stream.of(statefulSet != null, !seeds.isEmpty(), !servers.isEmpty()).filter(set -> set).count() == 1,
+        "set exactly one of balsa.raft.stateful-set.service, balsa.raft.seeds and balsa.raft.servers. In tests, import TemporaryRaftServer");
   }
 
   static void require(boolean condition, String advice) {

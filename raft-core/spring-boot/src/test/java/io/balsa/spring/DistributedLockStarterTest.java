@@ -4,23 +4,17 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.memory.MemoryLogStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.memory.MemorySnapshotStore;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.ReplicatedLocks;
 import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -35,6 +29,7 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
@@ -45,25 +40,18 @@ import org.springframework.util.ClassUtils;
 @Timeout(60)
 @EnabledIf("hasDistributedLock")
 final class DistributedLockStarterTest {
-  private static final NodeId N1 = NodeId.of("n1");
-
   private final ManualRuntime runtime = new ManualRuntime(1);
   private final MemoryNetwork network = new MemoryNetwork(runtime);
-  private final ReplicatedObjects member = new ReplicatedObjects();
-  private final ReplicatedLocks rival = member.addLocks("locks");
-  private final ReplicatedObjects client = new ReplicatedObjects();
-  private final RenewableLockRegistry<DistributedLock> registry =
-      new RaftDistributedLockRegistry(client.addLocks("locks"));
+  @TempDir Path directory;
+  private RaftServer server;
+  private ReplicatedLocks rival;
+  private RenewableLockRegistry<DistributedLock> registry;
   private final ExecutorService thread = Executors.newSingleThreadExecutor();
   private boolean hangs;
 
+  @Import(TemporaryRaftServer.class)
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
   static final class Service {
-    @Bean
-    static Transport transport() {
-      return new MemoryNetwork().transport(N1);
-    }
-
     @Bean
     static BooleanSupplier order(LockRegistry<DistributedLock> registry) {
       return () -> registry.obtain("order").tryLock();
@@ -77,19 +65,25 @@ final class DistributedLockStarterTest {
 
   @BeforeEach
   void connect() {
-    var node =
-        RaftHost.builder(N1)
-            .runtime(runtime)
-            .transport(network.transport(N1))
-            .logStore(new MemoryLogStore())
-            .snapshotStore(new MemorySnapshotStore())
-            .start()
-            .openGroup(GroupId.DEFAULT, member, List.of(N1))
-            .bootstrap();
-    runtime.join(member.connect(node));
-    member.serve(ClientService.on(node.transport()));
-    runtime.join(
-        client.connect(RaftClient.builder(this::request, "n1").runtime(runtime).connect()));
+    server = RaftServer.builder("n1", directory, "n1=n1").network(network).environment(runtime, Disk.ofSystem()).start();
+    server.admin().bootstrap();
+    server.admin().awaitReady(ofSeconds(60));
+    rival = server.locks();
+    RaftClient client = RaftClient.builder("n1").network(new HangingNetwork()).runtime(runtime).connect();
+    runtime.join(client.locks().acquire("first")).close(); // Opening the session takes time.
+    registry = new RaftDistributedLockRegistry(client.locks());
+  }
+
+  private final class HangingNetwork implements Transport.Network {
+    @Override
+    public Transport transport(NodeId self, String endpoint) {
+      return network.transport(self, endpoint);
+    }
+
+    @Override
+    public Transport.Dialer dialer() {
+      return DistributedLockStarterTest.this::request;
+    }
   }
 
   private CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
@@ -97,8 +91,9 @@ final class DistributedLockStarterTest {
   }
 
   @AfterEach
-  void stopThread() {
+  void stop() {
     thread.shutdownNow();
+    server.close();
   }
 
   /** Waits for another thread, while no virtual time passes. */
@@ -116,15 +111,11 @@ final class DistributedLockStarterTest {
   }
 
   @Test
-  void applicationReceivesDistributedLocks(@TempDir Path dir) {
+  void applicationReceivesDistributedLocks() {
     try (var context =
         new SpringApplicationBuilder(Service.class)
             .web(WebApplicationType.NONE)
-            .run(
-                "--balsa.raft.node-id=n1",
-                "--balsa.raft.peers.n1=n1:1",
-                "--balsa.raft.data-dir=" + dir)) {
-      context.getBean(RaftNode.class).awaitLeader(ofSeconds(30));
+            .run()) {
       assertThat(context.getBean("order", BooleanSupplier.class).getAsBoolean()).isTrue();
     }
   }

@@ -3,12 +3,12 @@ package io.balsa.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.memory.MemoryNetwork;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
-import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.server.RaftService;
 import io.balsa.raft.spi.Snapshot;
 import io.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -25,7 +25,6 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
@@ -35,6 +34,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.integration.leader.event.OnGrantedEvent;
@@ -42,14 +42,14 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** A single member while it starts, fails and stops. The build runs the tests with Spring Boot 3 and 4. */
+/** A single server while it starts, fails and stops. The build runs the tests with Spring Boot 3 and 4. */
 @Timeout(120)
 final class LifecycleStarterTest {
-  @TempDir Path directory;
   private final Map<String, Object> properties = new HashMap<>();
   private final CompletableFuture<Void> entered = new CompletableFuture<>();
   private final CompletableFuture<Void> proceed = new CompletableFuture<>();
 
+  @Import(TemporaryRaftServer.class)
   @ImportAutoConfiguration({
     RaftAutoConfiguration.class,
     RaftLocksAutoConfiguration.class,
@@ -57,12 +57,10 @@ final class LifecycleStarterTest {
   })
   static final class Application {}
 
-  private final class BlockedMachine implements StateMachine<Bytes> {
+  private static final class FailingMachine implements StateMachine<Bytes> {
     @Override
     public Bytes apply(EntryId id, Bytes command) {
-      entered.complete(null);
-      proceed.join();
-      return command;
+      throw new IllegalStateException("expected by the test");
     }
 
     @Override
@@ -75,39 +73,41 @@ final class LifecycleStarterTest {
   }
 
   @Test
-  void failureDuringTheStartBreaksLiveness() throws Exception {
-    proceed.completeExceptionally(new IllegalStateException("expected by the test"));
+  void replicaThatFailsDuringTheStartBreaksLiveness() throws Exception {
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    RaftServerCustomizer failing =
+        server -> server.group("own", path -> new FailingMachine()).onOpen((group, node) -> node.onFailure(failure::complete));
     ApplicationListener<ApplicationEvent> failEarly =
         event -> {
           if (event instanceof ContextRefreshedEvent refreshed) {
-            RaftNode<?> node = refreshed.getApplicationContext().getBean(RaftNode.class);
-            proposeOn(node);
-            CompletableFuture<Throwable> failure = new CompletableFuture<>();
-            node.onFailure(failure::complete);
+            var unused = refreshed.getApplicationContext().getBean(RaftService.class).group("own").propose(Bytes.ofLong(1));
             assertThat(failure.join()).hasRootCauseMessage("expected by the test");
           }
         };
-    try (var context = start(failEarly, new BlockedMachine())) {
+    try (var context = start(failEarly, failing)) {
       var availability = context.getBean(ApplicationAvailability.class);
       await(() -> availability.getLivenessState() == LivenessState.BROKEN);
+      RaftHealth.Report health = context.getBean(RaftHealth.class).check(context.getBean(RaftServer.class));
+      assertThat(health.toString()).contains("DOWN", "the replica of own has stopped");
     }
   }
 
   @Test
-  void nodeIsOutOfServiceUntilItHasCaughtUp() throws Exception {
-    try (var context = start(event -> {}, new BlockedMachine())) {
-      RaftNode<?> node = context.getBean(RaftNode.class);
-      var health = RaftHealth.of(node);
-      proposeOn(node);
-      entered.get();
-      RaftHealth whileBehind = health.get();
-      proceed.complete(null);
-      assertThat(whileBehind.status()).isEqualTo("OUT_OF_SERVICE");
-      assertThat(whileBehind.details()).containsEntry("reason", "catching up after the start");
-      await(() -> health.get().status().equals("UP"));
-      node.close();
-      assertThat(health.get().status()).isEqualTo("DOWN");
+  void temporaryServerLeavesNothingBehind() {
+    CompletableFuture<Path> state = new CompletableFuture<>();
+    RaftServerCustomizer own =
+        server -> server.group("own", path -> {
+          state.complete(path);
+          return new FailingMachine();
+        });
+    properties.put("balsa.raft.servers", "production:2380");
+    Path data;
+    try (var context = start(event -> {}, own)) {
+      assertThat(context.getBean(RaftService.class)).isInstanceOf(RaftServer.class);
+      data = state.join().getParent().getParent();
+      assertThat(data).isNotEmptyDirectory();
     }
+    assertThat(data).doesNotExist();
   }
 
   @Test
@@ -155,7 +155,7 @@ final class LifecycleStarterTest {
       initiator.start();
       try {
         await(() -> initiator.getContext().isLeader());
-        context.getBean(RaftNode.class).close();
+        context.getBean(RaftService.class).close();
         await(() -> !initiator.getContext().isLeader());
       } finally {
         initiator.destroy();
@@ -164,15 +164,14 @@ final class LifecycleStarterTest {
   }
 
   @Test
-  void jobStopsWaitingForAMajorityWhenTheApplicationCloses() {
-    properties.put("balsa.raft.peers.n2", "n2:1");
+  void jobStopsWaitingForItsGroupWhenTheApplicationCloses() {
     try (var context = start(event -> {})) {
       LockProvider jobs = context.getBean(LockProvider.class);
       var job =
           new LockConfiguration(ClockProvider.now(), "job", Duration.ofHours(1), Duration.ZERO);
+      context.getBean(RaftAdmin.class).deleteGroup("job-leases");
+      context.getBean(RaftAdmin.class).awaitReady(Duration.ofMinutes(1));
       var waiting = CompletableFuture.supplyAsync(() -> jobs.lock(job));
-      assertThat(RaftHealth.of(context.getBean(RaftNode.class)).get().details().toString())
-          .contains("no leader");
       context.publishEvent(new ContextClosedEvent(context));
       assertThat(waiting.join()).isEmpty();
     }
@@ -180,15 +179,10 @@ final class LifecycleStarterTest {
 
   @Test
   void mistypedPropertyIsRefused() {
-    properties.put("balsa.raft.stateful-set.voter", "5");
+    properties.put("balsa.raft.stateful-set.host", "5");
     assertThatThrownBy(() -> start(event -> {}).close())
         .rootCause()
-        .hasMessageContaining("stateful-set.voter");
-  }
-
-  private static void proposeOn(RaftNode<?> node) {
-    node.awaitLeader(Duration.ofMinutes(1));
-    var unused = node.propose(Bytes.ofLong(1));
+        .hasMessageContaining("stateful-set.host");
   }
 
   static void await(Callable<Boolean> condition) throws Exception {
@@ -206,13 +200,8 @@ final class LifecycleStarterTest {
         .initializers(
             context -> {
               var factory = context.getBeanFactory();
-              factory.registerSingleton(
-                  "transport", new MemoryNetwork().transport(NodeId.of("n1")));
               List.of(beans).forEach(bean -> factory.registerSingleton(bean.toString(), bean));
             })
-        .run(
-            "--balsa.raft.node-id=n1",
-            "--balsa.raft.peers.n1=n1:1",
-            "--balsa.raft.data-dir=" + directory);
+        .run();
   }
 }

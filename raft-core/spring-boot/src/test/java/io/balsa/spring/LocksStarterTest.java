@@ -4,13 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.recipes.ReplicatedCounter;
-import io.balsa.raft.recipes.ReplicatedMap;
-import io.balsa.raft.recipes.ReplicatedObject;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.recipes.Savable;
-import io.balsa.raft.transport.netty.NettyDialer;
+import io.balsa.raft.server.RaftAdmin;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -32,7 +26,6 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.AbstractLeaderEvent;
@@ -40,34 +33,11 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** A member and a client, neither with a state machine of its own. The build runs the test with Spring Boot 3 and 4. */
+/** A server and a client, neither with a group of its own. The build runs the test with Spring Boot 3 and 4. */
 @Timeout(120)
 @SuppressWarnings("rawtypes") // LockRegistry has no type parameter with Spring Boot 3.
 final class LocksStarterTest {
   private static final Duration HOUR = Duration.ofHours(1);
-
-  interface Switch {
-    void set(boolean value);
-  }
-
-  static final class SwitchState implements Switch, Savable<Boolean> {
-    private boolean isOn;
-
-    @Override
-    public void set(boolean value) {
-      isOn = value;
-    }
-
-    @Override
-    public Boolean save() {
-      return isOn;
-    }
-
-    @Override
-    public void load(Boolean saved) {
-      isOn = saved;
-    }
-  }
 
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
   static final class Service implements AutoCloseable {
@@ -79,21 +49,6 @@ final class LocksStarterTest {
     Service(LockRegistry registry, LockProvider jobs) {
       this.registry = registry;
       this.jobs = jobs;
-    }
-
-    @Bean
-    static ReplicatedCounter visits(ReplicatedObjects objects) {
-      return objects.addCounter("visits");
-    }
-
-    @Bean
-    static ReplicatedMap<String, Long> prices(ReplicatedObjects objects) {
-      return objects.addMap("prices", String.class, Long.class);
-    }
-
-    @Bean
-    static ReplicatedObject<Switch> own(ReplicatedObjects objects) {
-      return objects.add("own", Switch.class, new SwitchState());
     }
 
     @EventListener
@@ -112,39 +67,36 @@ final class LocksStarterTest {
   }
 
   @Test
-  void memberAndClientShareLocksJobsAndLeadership(@TempDir Path dir) throws Exception {
+  void serverAndClientShareLocksJobsAndLeadership(@TempDir Path dir) throws Exception {
     String address;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       address = "127.0.0.1:" + free.getLocalPort();
     }
-    Service member;
+    Service server;
     Service client;
-    try (var first =
-        start("node-id=n1", "peers.n1=" + address, "data-dir=" + dir, "serve-clients=true")) {
-      member = first.getBean(Service.class);
-      Context leadership = member.events.take().getContext();
-      try (var other = NettyDialer.plaintext()) {
-        assertThatThrownBy(other.request(address, Bytes.EMPTY, HOUR)::join)
-            .hasMessageContaining("instead of 7");
-      }
+    try (var first = start("name=n1", "seeds=n1=" + address, "data-dir=" + dir)) {
+      server = first.getBean(Service.class);
+      first.getBean(RaftAdmin.class).bootstrap();
+      Context leadership = server.events.take().getContext();
       try (var second = start("servers=" + address)) {
         client = second.getBean(Service.class);
-        assertLocksExclude(member, client);
-        assertJobsExclude(member, client);
+        assertThatThrownBy(() -> second.getBean(RaftAdmin.class).setReplicas(1)).hasMessageContaining("doesn't allow administration");
+        assertLocksExclude(server, client);
+        assertJobsExclude(server, client);
 
         assertThat(leadership.isLeader()).isTrue();
         assertThat(client.events).isEmpty();
         leadership.yield();
         assertThat(leadership.isLeader()).isFalse();
-        assertThat(member.events.take()).isInstanceOf(OnRevokedEvent.class);
+        assertThat(server.events.take()).isInstanceOf(OnRevokedEvent.class);
         assertThat(client.events.take()).isInstanceOf(OnGrantedEvent.class);
         client.lock("hourly", HOUR).orElseThrow().unlock();
       }
       assertThat(client.events.take()).isInstanceOf(OnRevokedEvent.class);
-      assertThat(member.events.take()).isInstanceOf(OnGrantedEvent.class);
-      assertThat(member.lock("hourly", HOUR)).as("lockAtLeastFor outlives the holder").isEmpty();
+      assertThat(server.events.take()).isInstanceOf(OnGrantedEvent.class);
+      assertThat(server.lock("hourly", HOUR)).as("lockAtLeastFor outlives the holder").isEmpty();
     }
-    assertThat(List.of(member, client)).allMatch(service -> service.hasLockedAtShutdown);
+    assertThat(List.of(server, client)).allMatch(service -> service.hasLockedAtShutdown);
   }
 
   private static void assertLocksExclude(Service first, Service second) throws Exception {
@@ -165,7 +117,6 @@ final class LocksStarterTest {
   private static ConfigurableApplicationContext start(String... properties) {
     return new SpringApplicationBuilder(Service.class)
         .web(WebApplicationType.NONE)
-        .properties("balsa.raft.cluster-id=7")
         .run(
             Stream.of(properties)
                 .map(property -> "--balsa.raft." + property)

@@ -2,11 +2,7 @@ package io.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.memory.MemoryNetwork;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.recipes.JobLeases;
-import io.balsa.raft.spi.Transport;
-import java.nio.file.Path;
+import io.balsa.raft.server.JobLeases;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -20,25 +16,19 @@ import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 
-/** ShedLock's provider on a single member. The build runs the tests with Spring Boot 3 and 4. */
+/** ShedLock's provider on a single server. The build runs the tests with Spring Boot 3 and 4. */
 @Timeout(120)
 final class ShedLockStarterTest {
-  @TempDir Path directory;
-
+  @Import(TemporaryRaftServer.class)
   @ImportAutoConfiguration({RaftAutoConfiguration.class, RaftLocksAutoConfiguration.class})
-  static final class Application {
-    @Bean
-    static Transport transport() {
-      return new MemoryNetwork().transport(NodeId.of("n1"));
-    }
-  }
+  static final class Application {}
 
   static final class LongJobs {
     @Bean(destroyMethod = "shutdownNow")
@@ -107,9 +97,6 @@ final class ShedLockStarterTest {
   private ConfigurableApplicationContext start(Class<?>... sources) {
     return new SpringApplicationBuilder(sources)
         .web(WebApplicationType.NONE)
-        .run(
-            "--balsa.raft.node-id=n1",
-            "--balsa.raft.peers.n1=n1:1",
-            "--balsa.raft.data-dir=" + directory);
+        .run();
   }
 }

@@ -1,6 +1,6 @@
 package io.balsa.examples.billing;
 
-import io.balsa.raft.recipes.ReplicatedLocks;
+import io.balsa.raft.server.ReplicatedLocks;
 import java.util.concurrent.CompletableFuture;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;

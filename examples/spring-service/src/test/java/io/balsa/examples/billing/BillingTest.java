@@ -3,9 +3,11 @@ package io.balsa.examples.billing;
 import static io.balsa.raft.testkit.world.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.testkit.pods.SimPod;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.SimEndpoints;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
@@ -17,16 +19,22 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Runs the service in simulated pods. */
 final class BillingTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
   private final World world = new World(Long.getLong("sim.first", 1));
   private final SimNetwork network =
       new SimNetwork(world, SimNetwork.Quality.random(world, World.MILLI));
-  private final Map<String, SimDisk> volumes = new HashMap<>();
+  private final Map<Integer, SimDisk> volumes = new HashMap<>();
+  private final Map<Integer, RaftServer> pods = new HashMap<>();
   private final List<Long> tokens = new ArrayList<>();
   private long busyUntil;
 
@@ -34,28 +42,60 @@ final class BillingTest {
   void chargesNeverOverlapThroughScalingAndLostVolume() {
     world.runAndClose(
         () -> {
-          Stream.of("billing-0", "billing-1", "billing-2").forEach(this::start);
+          IntStream.range(0, 5).forEach(pod -> start(pod, 3));
+          pod(0).admin().bootstrap();
           awaitCharges();
-          List<SimPod> added = List.of(start("billing-3"), start("billing-4"));
-          awaitCharges();
-          added.forEach(pod -> pod.process().crash());
-          volume("billing-0").wipe();
-          start("billing-0");
-          awaitCharges();
-          volume("billing-1").losePower(); // The majority now needs the replaced pod.
+          rollOut(5);
+          rollOut(3);
+          Stream.of(3, 4).forEach(pod -> volume(pod).losePower());
+          volume(0).wipe();
+          start(0, 3);
+          pod(0).admin().awaitReady(PATIENCE);
+          volume(1).losePower(); // The majority now needs the replaced pod.
           awaitCharges();
         });
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }
 
-  private SimPod start(String name) {
-    ReplicatedObjects objects = new ReplicatedObjects();
-    SimProcess process = world.newProcess(name);
-    Billing billing =
-        new Billing(objects.addLocks("locks"), (customer, token) -> slowBank(process, token));
-    SimPod pod = SimPod.start(process, network, volume(name), 3, objects);
+  /** Changes the number of hosts as Kubernetes would: from the last pod to the first, and only after the previous one is ready. */
+  private void rollOut(int hosts) {
+    for (int number : List.of(4, 3, 2, 1, 0)) {
+      volume(number).losePower();
+      start(number, hosts);
+      world.await(() -> pod(number).whyNotReady().isEmpty(), PATIENCE.toNanos());
+      assertThat(pod(number).whyNotReady()).as(name(number)).isEmpty();
+    }
+    pod(0).admin().awaitReady(PATIENCE);
+    assertThat(pod(0).admin().status().hosts()).hasSize(hosts);
+    awaitCharges();
+  }
+
+  /** Starts a server as the starter would. */
+  private void start(int number, int hosts) {
+    SimProcess process = world.newProcess(name(number));
+    Disk files = volume(number).mount(process);
+    RaftServer.Builder builder =
+        RaftServer.builder(name(number), Path.of("/data"), seed(number))
+            .hosts(IntStream.range(0, hosts).mapToObj(BillingTest::seed).collect(Collectors.joining(",")))
+            .network(new SimEndpoints(network, process))
+            .environment(process, files)
+            .logStore(path -> FileLogStore.on(files, path, 64 << 10));
+    RaftServer server = world.join(CompletableFuture.supplyAsync(builder::start, process::spawn));
+    pods.put(number, server);
+    Billing billing = new Billing(server.locks(), (customer, token) -> slowBank(process, token));
     process.spawn(() -> chargeForever(billing));
-    return pod;
+  }
+
+  private static String name(int pod) {
+    return "billing-" + pod;
+  }
+
+  private static String seed(int pod) {
+    return name(pod) + "=" + name(pod);
+  }
+
+  private RaftServer pod(int number) {
+    return Objects.requireNonNull(pods.get(number));
   }
 
   private static void chargeForever(Billing billing) {
@@ -72,13 +112,13 @@ final class BillingTest {
     return receipt;
   }
 
-  private SimDisk volume(String pod) {
-    return volumes.computeIfAbsent(pod, name -> new SimDisk(world, name));
+  private SimDisk volume(int pod) {
+    return volumes.computeIfAbsent(pod, number -> new SimDisk(world, name(number)));
   }
 
   private void awaitCharges() {
     int expected = tokens.size() + 10;
-    assertThat(world.await(() -> tokens.size() >= expected, 120 * SECOND)).isTrue();
+    assertThat(world.await(() -> tokens.size() >= expected, PATIENCE.toNanos())).isTrue();
   }
 
   @Test
@@ -89,6 +129,7 @@ final class BillingTest {
         .contains(
             source.substring(source.indexOf("@RestController")),
             Files.readString(Path.of("src/main/resources/application.properties")),
-            Files.readString(Path.of("kubernetes.yaml")));
+            Files.readString(Path.of("kubernetes.yaml")),
+            Files.readString(Path.of("bootstrap.yaml")));
   }
 }

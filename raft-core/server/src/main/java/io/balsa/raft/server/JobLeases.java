@@ -1,0 +1,83 @@
+package io.balsa.raft.server;
+
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.wire.JobLeasesWire.JobCommand;
+import io.balsa.raft.server.wire.JobLeasesWire.JobCommand.Action;
+import io.balsa.raft.spi.StateMachine;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Leases for scheduled jobs, in a group of their own. Unlike a lock, a lease outlives its holder's process,
+ * and has no fencing token. Thread-safe; no method blocks. The futures fail like those of {@link RaftGroup#propose(Bytes)}.
+ *
+ * <p>Durations are measured in milliseconds by the {@linkplain io.balsa.raft.model.Entry#timeMillis leader's clock}. The
+ * callers' clocks don't matter.
+ */
+public final class JobLeases {
+  private static final long FOREVER_MILLIS = Long.MAX_VALUE / 2;
+
+  private final RaftGroup group;
+
+  private JobLeases(RaftGroup group) {
+    this.group = group;
+  }
+
+  /** Returns the state machine for {@link RaftServer.Builder#group}. */
+  public static Function<Path, StateMachine<Bytes>> hosting() {
+    return directory -> new JobLeaseMachine();
+  }
+
+  /** Returns the leases in a group whose servers are {@link #hosting} them. */
+  public static JobLeases of(RaftGroup group) {
+    return new JobLeases(group);
+  }
+
+  /**
+   * Takes a job's lease, and returns false if it is taken.
+   *
+   * @param holder is unique to this call, such as a UUID
+   * @param atMost the time after which the lease ends without a release
+   * @param atLeast the time for which the lease outlasts a release
+   * @throws IllegalArgumentException unless 0 ≤ atLeast ≤ atMost
+   */
+  public CompletableFuture<Boolean> acquire(
+      String job, String holder, Duration atMost, Duration atLeast) {
+    return send(Action.ACQUIRE, job, holder, atMost, atLeast);
+  }
+
+  /** Replaces both durations of {@link #acquire}, which count from now. Returns false if the holder's lease has ended. */
+  public CompletableFuture<Boolean> extend(
+      String job, String holder, Duration atMost, Duration atLeast) {
+    return send(Action.EXTEND, job, holder, atMost, atLeast);
+  }
+
+  /** Ends a lease as early as its minimum allows. Returns false if the holder's lease has already ended. */
+  public CompletableFuture<Boolean> release(String job, String holder) {
+    return send(Action.RELEASE, job, holder, Duration.ZERO, Duration.ZERO);
+  }
+
+  private CompletableFuture<Boolean> send(
+      Action action, String job, String holder, Duration atMost, Duration atLeast) {
+    if (atLeast.isNegative() || atLeast.compareTo(atMost) > 0) {
+      throw new IllegalArgumentException(
+          "atLeast must be between 0 and atMost (" + atMost + "), but was " + atLeast);
+    }
+    JobCommand command =
+        JobCommand.newBuilder()
+            .setAction(action)
+            .setJob(job)
+            .setHolder(holder)
+            .setAtMostMillis(millis(atMost))
+            .setAtLeastMillis(millis(atLeast))
+            .build();
+    return group.propose(Bytes.wrap(command.toByteArray())).thenApply(JobLeaseMachine.GRANTED::equals);
+  }
+
+  private static long millis(Duration duration) {
+    return Math.min(TimeUnit.MILLISECONDS.convert(duration), FOREVER_MILLIS);
+  }
+}
