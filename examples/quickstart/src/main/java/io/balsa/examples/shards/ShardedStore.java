@@ -1,38 +1,32 @@
 package io.balsa.examples.shards;
 
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.client.RemoteGroup;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.RaftServer;
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.server.RaftService;
 import io.balsa.raft.storage.rocksdb.state.Batch;
 import io.balsa.raft.storage.rocksdb.state.RocksStateMachine;
 import io.balsa.raft.storage.rocksdb.state.View;
-import io.balsa.raft.transport.netty.NettyDialer;
-import io.balsa.raft.transport.netty.NettyTransport;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 
 /** Balances of accounts, in 16 groups on RocksDB. */
 public final class ShardedStore {
   private static final String USAGE =
       """
-      usage: shards serve ID ENDPOINT FIRST_HOSTS DIRECTORY
+      usage: shards serve SEEDS NAME DIRECTORY
              shards add SEEDS ACCOUNT AMOUNT
              shards get SEEDS ACCOUNT
-             shards admin SEEDS COMMAND...\
+      SEEDS look like n1=a:7000,n2=b:7000,n3=c:7000. New hosts wait for: raft-admin SEEDS bootstrap\
       """;
 
   private ShardedStore() {}
 
   // example:shard
   /** The state of one group. A command is an amount, followed by the name of an account. */
-  static final class Shard extends RocksStateMachine<Long> {
+  static final class Shard extends RocksStateMachine<Bytes> {
     Shard(Path directory) {
       super(directory);
     }
@@ -43,11 +37,14 @@ public final class ShardedStore {
     }
 
     @Override
-    protected Long apply(Batch db, Bytes command) {
+    protected Bytes apply(Batch db, Bytes command) {
       Bytes account = command.slice(8);
       long balance = query(db, account).getLong(0) + command.getLong(0);
       db.put(account, Bytes.ofLong(balance));
-      return balance;
+      if (balance < 0) {
+        throw new CommandRefusedException("insufficient funds"); // reverts the put
+      }
+      return Bytes.ofLong(balance);
     }
 
     @Override
@@ -61,46 +58,33 @@ public final class ShardedStore {
   // example:shard-server
   static final int SHARDS = 16;
 
-  /** Starts a host. All hosts get the same first hosts: "n1=a:7000,n2=b:7000,n3=c:7000". */
-  static RaftServer<Long> serve(NodeId self, String endpoint, String firstHosts, Path data) {
-    var first = NettyTransport.parseAddresses(firstHosts);
-    return RaftServer.builder(self, data, (group, dir) -> new Shard(dir), ResultCodec.LONG)
-        .transport(NettyTransport.builder(self).peers(first).peer(self, endpoint).build())
-        .initialGroups(SHARDS, first.keySet())
-        .allowAdministration(certificate -> true) // only in a trusted network
-        .start();
+  static RaftServer serve(String name, Path directory, String seeds) {
+    RaftServer.Builder server = RaftServer.builder(name, directory, seeds);
+    for (int i = 0; i < SHARDS; i++) {
+      server.group("shard-" + i, Shard::new);
+    }
+    return server.allowAdministration(certificate -> true).start(); // only in a trusted network
   }
 
-  // example:end
-
-  // example:shard-client
-  static RaftClient connect(String seeds) {
-    return RaftClient.connect(NettyDialer.plaintext(), seeds);
-  }
-
-  static RemoteGroup<Long> shard(RaftClient client, String account) {
-    return client.group(GroupId.of(Math.floorMod(account.hashCode(), SHARDS)), ResultCodec.LONG);
+  static RaftGroup shard(RaftService service, String account) {
+    return service.group("shard-" + Math.floorMod(account.hashCode(), SHARDS));
   }
 
   /** Adds the amount exactly once, and returns the new balance. */
-  static long add(RaftClient client, String account, long amount) {
-    return shard(client, account).propose(Shard.command(account, amount)).join();
+  static long add(RaftService service, String account, long amount) {
+    return shard(service, account).propose(Shard.command(account, amount)).join().getLong(0);
   }
 
-  static long get(RaftClient client, String account) {
-    var balance = shard(client, account).query(ReadMode.LINEARIZABLE, Bytes.utf8(account));
+  static long get(RaftService service, String account) {
+    var balance = shard(service, account).query(ReadMode.LINEARIZABLE, Bytes.utf8(account));
     return balance.join().getLong(0);
-  }
-
-  static String administer(RaftClient client, List<String> commandLine) {
-    return RaftAdmin.of(client).execute(commandLine);
   }
 
   // example:end
 
   public static void main(String[] args) {
     try {
-      System.out.println(args.length < 2 ? USAGE : run(args));
+      System.out.println(args.length < 3 ? USAGE : run(args));
     } catch (RuntimeException e) {
       System.err.println(e.getMessage());
       System.exit(1);
@@ -108,18 +92,16 @@ public final class ShardedStore {
   }
 
   static String run(String... args) {
-    if (args[0].equals("serve") && args.length == 5) {
-      RaftServer<Long> server = serve(NodeId.of(args[1]), args[2], args[3], Path.of(args[4]));
+    if (args[0].equals("serve") && args.length == 4) {
+      RaftServer server = serve(args[2], Path.of(args[3]), args[1]);
       Runtime.getRuntime().addShutdownHook(new Thread(server::close));
-      return args[1] + " serves at " + args[2];
+      return args[2] + " is running";
     }
-    try (RaftClient client = connect(args[1])) {
+    try (RaftClient client = RaftClient.connect(args[1])) {
       if (args[0].equals("add") && args.length == 4) {
         return Long.toString(add(client, args[2], Long.parseLong(args[3])));
       } else if (args[0].equals("get") && args.length == 3) {
         return Long.toString(get(client, args[2]));
-      } else if (args[0].equals("admin")) {
-        return administer(client, List.of(args).subList(2, args.length));
       }
       throw new IllegalArgumentException(USAGE);
     }

@@ -1,4 +1,4 @@
-/** {@code examples/bin/shards}: a sharded store on RocksDB with remote clients. docs/library/groups.md quotes it. */
+/** {@code examples/bin/shards}: a sharded store on RocksDB with remote clients. docs/library/state-on-disk.md quotes it. */
 @NullMarked
 package io.balsa.examples.shards;
 

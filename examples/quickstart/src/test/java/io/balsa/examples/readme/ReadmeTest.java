@@ -30,8 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** README.md and the pages in docs quote code that compiles and works. */
 class ReadmeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final String ROCKS =
-      "../../../storage-rocksdb/src/test/java/io/balsa/raft/storage/rocksdb/state/RocksStateSimulationTest.java";
+  private static final String TICKETS = "main/java/io/balsa/examples/tickets/GettingStarted.java";
   private static final String LOCKS = "test/java/io/balsa/examples/readme/LocksExample.java";
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -48,16 +47,15 @@ class ReadmeTest {
     "job-worker, main/java/io/balsa/examples/readme/JobQueueExample.java",
     "job-leader, main/java/io/balsa/examples/readme/JobQueueExample.java",
     "memory-server, test/java/io/balsa/examples/readme/OrdersTest.java",
-    "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
     "locks-lock, " + LOCKS,
     "locks-semaphore, " + LOCKS,
     "locks-election, " + LOCKS,
-    "rocks-ledger, " + ROCKS,
-    "rocks-simulation, " + ROCKS,
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
+    "tickets, " + TICKETS,
+    "tickets-server, " + TICKETS,
+    "tickets-client, " + TICKETS,
     "shard, main/java/io/balsa/examples/shards/ShardedStore.java",
     "shard-server, main/java/io/balsa/examples/shards/ShardedStore.java",
-    "shard-client, main/java/io/balsa/examples/shards/ShardedStore.java",
     "shard-simulation, test/java/io/balsa/examples/shards/ShardedStoreTest.java",
     "priorities, main/java/io/balsa/examples/readme/MembershipExample.java",
     "witness, main/java/io/balsa/examples/readme/MembershipExample.java",
@@ -86,9 +84,9 @@ class ReadmeTest {
     "job-simulation, test/java/io/balsa/examples/readme/JobQueueTest.java",
     "store-test, test/java/io/balsa/examples/readme/InventoryTest.java",
     "orders orders-host orders-call, main/java/io/balsa/examples/readme/OrdersExample.java",
-    "archive, test/java/io/balsa/examples/readme/ArchiveExampleTest.java",
     "follow-log, main/java/io/balsa/examples/readme/CounterCopy.java",
-    "shard shard-server shard-client, main/java/io/balsa/examples/shards/ShardedStore.java",
+    "tickets tickets-server tickets-client, " + TICKETS,
+    "shard shard-server, main/java/io/balsa/examples/shards/ShardedStore.java",
     "priorities witness, main/java/io/balsa/examples/readme/MembershipExample.java",
     "tls, main/java/io/balsa/examples/readme/TlsExample.java"
   })

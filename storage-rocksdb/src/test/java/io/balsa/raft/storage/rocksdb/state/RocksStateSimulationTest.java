@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 
 /** The example of docs/library/state-on-disk.md in the simulator. */
 final class RocksStateSimulationTest {
-  // example:rocks-ledger
   /** A command is an account (1 byte), an amount (8 bytes), and any reference. */
   static final class Ledger extends RocksStateMachine<Long> {
     Ledger(Path directory) {
@@ -49,9 +48,6 @@ final class RocksStateSimulationTest {
     }
   }
 
-  // example:end
-
-  // example:rocks-simulation
   static Bytes payment(SplittableRandom random, long uniqueNumber) {
     ByteBuffer command = ByteBuffer.allocate(17).put((byte) random.nextInt(4));
     return Bytes.wrap(command.putLong(random.nextInt(-9, 10)).putLong(uniqueNumber).array());
@@ -62,8 +58,6 @@ final class RocksStateSimulationTest {
               SimDurableWorkload.withSessions(
                   Ledger::new, ResultCodec.LONG, (random, number) -> payment(random, number)))
           .within(RunScope.FULL.withFaults(Duration.ofSeconds(8)).withClientsMax(1));
-
-  // example:end
 
   private int recoveries;
   private int restores;

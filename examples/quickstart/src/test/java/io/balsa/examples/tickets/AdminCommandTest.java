@@ -1,0 +1,73 @@
+package io.balsa.examples.tickets;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.raft.server.AdminCommand;
+import io.balsa.raft.server.JobLeases;
+import io.balsa.raft.server.RaftServer;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests {@code examples/bin/raft-admin}. */
+@Timeout(120)
+class AdminCommandTest {
+  private final String seeds = "n1=127.0.0.1:" + FreePorts.take();
+
+  @Test
+  void exitCodesFollowTheCluster(@TempDir Path dir) {
+    assertThat(run(1, "--timeout=0 SEEDS bootstrap")).contains("not finished");
+    try (var server = RaftServer.builder("n1", dir, seeds).groups((name, state) -> JobLeases.hosting().apply(state)).allowAdministration(client -> true).start()) {
+      assertThat(json(3).get("pending").getAsString()).contains("belongs to no cluster");
+      run(0, "SEEDS bootstrap");
+      long cluster = server.identity().cluster();
+      run(0, "SEEDS bootstrap");
+      assertThat(server.identity().cluster()).isEqualTo(cluster);
+
+      run(0, "SEEDS create-group own");
+      run(0, "SEEDS await-ready");
+      assertThat(run(0, "SEEDS status")).containsPattern("own +n1 +n1 +n1");
+      assertThat(json(0).getAsJsonArray("groups").get(2).toString())
+          .isEqualTo("{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','isDeleted':false}".replace('\'', '"'));
+      assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, --help, Usage",
+    "2, status, name the endpoints",
+    "2, SEEDS add-host n4, no command add-host with 1 arguments",
+    "2, SEEDS status --jsno, unknown option --jsno",
+    "2, SEEDS set-replicas 10, must be 1 to 9",
+    "2, SEEDS restore-group a yesterday, yesterday",
+    "2, no-port status, host:port",
+    "2, --cert=a SEEDS status, TLS needs",
+    "2, --cert=missing --key=missing --cacert=missing SEEDS status, missing"
+  })
+  void usageIsCheckedWithoutACluster(int code, String line, String advice) {
+    assertThat(run(code, line)).contains(advice);
+  }
+
+  private JsonObject json(int code) {
+    return JsonParser.parseString(run(code, "SEEDS status --json")).getAsJsonObject();
+  }
+
+  private String run(int code, String line) {
+    var output = new ByteArrayOutputStream();
+    var stream = new PrintStream(output, true, UTF_8);
+    int actual = AdminCommand.run(List.of(line.replace("SEEDS", seeds).split(" ")), stream, stream);
+    assertThat(actual).as(output.toString(UTF_8)).isEqualTo(code);
+    return output.toString(UTF_8);
+  }
+}
