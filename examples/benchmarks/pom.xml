@@ -40,7 +40,7 @@
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>
-      <artifactId>balsa-raft-recipes</artifactId>
+      <artifactId>balsa-raft-server</artifactId>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

@@ -6,6 +6,7 @@ import io.balsa.examples.chaos.checker.Findings;
 import io.balsa.examples.chaos.checker.KvChecker;
 import io.balsa.examples.chaos.checker.Verdict;
 import io.balsa.examples.chaos.client.MemberCalls;
+import io.balsa.examples.chaos.cluster.LockServer;
 import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.examples.chaos.fault.Accounts;
 import io.balsa.examples.chaos.fault.AuthFaults;
@@ -70,7 +71,11 @@ final class ChaosRun {
     Supervisor supervisor = new Supervisor(server, plan.dir(), plan.nodes(), plan.tls());
     try (Mounts mounts = Mounts.mount(supervisor.cluster(), plan.faults());
         supervisor) {
-      supervisor.cluster().startAll();
+      if (plan.workload() == WorkloadKind.LIBRARY) {
+        LockServer.install(supervisor.cluster());
+      } else {
+        supervisor.cluster().startAll();
+      }
       Recorder recorder = new Recorder();
       progress.start(recorder);
       return plan.workload() == WorkloadKind.LIBRARY

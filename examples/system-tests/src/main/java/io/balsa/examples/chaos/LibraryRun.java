@@ -15,11 +15,10 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.process.Await;
 import io.balsa.kv.testkit.process.FreePorts;
 import io.balsa.kv.testkit.process.Repeater;
-import io.balsa.raft.client.RaftClient;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.recipes.LockHold;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.ReplicatedLocks;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.transport.netty.NettyDialer;
 import java.io.IOException;
@@ -90,7 +89,6 @@ final class LibraryRun {
     final Dialer dialer = NettyDialer.plaintext();
     final Repeater thread;
     volatile RaftClient client;
-    volatile CompletableFuture<Void> connected;
     volatile ReplicatedLocks locks;
 
     /** Requests and responses wait for this future. */
@@ -105,17 +103,14 @@ final class LibraryRun {
         proxies.put(LockServer.endpoint(to), FreePorts.HOST + ":" + proxy.getPort());
       }
       connect();
-      Await.until("a client is connected", DEADLINE, connected::isDone);
       SplittableRandom random = new SplittableRandom(plan.seed() + 1 + number);
       Duration pause = Duration.ofSeconds(plan.clients()).dividedBy(plan.rate());
       thread = new Repeater("client-" + number, () -> pause, () -> step(number, random));
     }
 
     private void connect() {
-      ReplicatedObjects objects = new ReplicatedObjects();
-      locks = LockServer.addLocks(objects);
-      client = RaftClient.connect(this::request, String.join(",", proxies.keySet()));
-      connected = objects.connect(client);
+      client = LockServer.connect(proxies.keySet(), this::request);
+      locks = client.locks().withTtl(LockServer.TTL);
     }
 
     private CompletableFuture<Bytes> request(String to, Bytes body, Duration timeout) {

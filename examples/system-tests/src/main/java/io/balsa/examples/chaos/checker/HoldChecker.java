@@ -1,6 +1,6 @@
 package io.balsa.examples.chaos.checker;
 
-import io.balsa.raft.recipes.LockHold;
+import io.balsa.raft.server.LockHold;
 import java.util.ArrayList;
 import java.util.List;
 

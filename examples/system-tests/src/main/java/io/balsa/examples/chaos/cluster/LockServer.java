@@ -2,22 +2,23 @@ package io.balsa.examples.chaos.cluster;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.kv.testkit.cluster.ServerProgram;
+import io.balsa.kv.testkit.process.FreePorts;
+import io.balsa.kv.testkit.process.Startup;
 import io.balsa.kv.testkit.process.Trees;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.client.ClientService;
-import io.balsa.raft.file.FileLogStore;
-import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
-import io.balsa.raft.recipes.ReplicatedCounter;
-import io.balsa.raft.recipes.ReplicatedLocks;
-import io.balsa.raft.recipes.ReplicatedObjects;
-import io.balsa.raft.server.AdminService;
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.spi.Transport.Dialer;
+import io.balsa.raft.spi.Transport.Network;
 import io.balsa.raft.testkit.zoo.PatchCompiler;
 import io.balsa.raft.testkit.zoo.PlantedBug;
-import io.balsa.raft.transport.netty.NettyTransport;
+import io.balsa.raft.transport.netty.NettyDialer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -25,10 +26,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** An application of the library that serves locks. It takes its addresses from the store's flags, so the harness can run it. */
 public final class LockServer {
@@ -36,8 +43,35 @@ public final class LockServer {
 
   private LockServer() {}
 
-  public static ReplicatedLocks addLocks(ReplicatedObjects objects) {
-    return objects.addLocks("locks", TTL);
+  /** Returns a client that sends its requests through the dialer, which it doesn't close. */
+  public static RaftClient connect(Collection<String> endpoints, Dialer dialer) {
+    Network network =
+        new Network() {
+          @Override
+          public Transport transport(NodeId self, String endpoint) {
+            throw new UnsupportedOperationException("only for clients");
+          }
+
+          @Override
+          public Dialer dialer() {
+            return dialer::request;
+          }
+        };
+    return RaftClient.builder(String.join(",", endpoints)).network(network).timeout(Startup.PATIENCE).connect();
+  }
+
+  /** Starts the members, and makes a cluster of them. */
+  public static void install(Cluster cluster) {
+    Map<String, String> ports = new HashMap<>();
+    for (ClusterMember member : cluster.members()) {
+      member.launch();
+      ports.put(endpoint(member), FreePorts.HOST + ":" + member.peerPort());
+    }
+    try (Dialer dialer = NettyDialer.plaintext();
+        RaftClient client = connect(ports.keySet(), (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout))) {
+      client.admin().bootstrap();
+    }
+    cluster.awaitReady(cluster.members());
   }
 
   /** Returns the endpoint by which the members know this one. Only they can resolve it. */
@@ -67,33 +101,39 @@ public final class LockServer {
   }
 
   public static void main(String[] args) throws IOException {
-    NodeId self = NodeId.of(flag(args, "--name="));
-    Path data = Path.of(flag(args, "--data-dir="));
-    var peers =
-        NettyTransport.parseAddresses(flag(args, "--initial-cluster=").replace("http://", ""));
-    ReplicatedObjects objects = new ReplicatedObjects();
-    var unused = addLocks(objects);
-    ReplicatedCounter probes = objects.addCounter("probes");
-    objects.setSessionTtl(TTL);
-    RaftNode<?> node =
-        objects.start(
-            RaftNode.builder(self, objects)
-                .config(RaftConfig.builder().snapshotEveryEntries(600).keepEntries(150).build())
-                .initialVoters(peers.keySet())
-                .transport(NettyTransport.between(self, peers))
-                .logStore(FileLogStore.at(data.resolve("log")))
-                .snapshotStore(FileSnapshotStore.at(data.resolve("snapshots"))));
-    node.bindToProcess();
-    ClientService clients = ClientService.on(node.transport());
-    clients.administration(AdminService.of(node, certificate -> true));
-    objects.serve(clients);
+    String seeds = flag(args, "--initial-cluster=").replace("http://", "");
+    AtomicBoolean isLeader = new AtomicBoolean();
+    RaftServer server =
+        RaftServer.builder(flag(args, "--name="), Path.of(flag(args, "--data-dir=")), seeds)
+            .replicas(seeds.split(",", -1).length)
+            .config(RaftConfig.builder().snapshotEveryEntries(600).keepEntries(150).build())
+            .sessionTtl(TTL)
+            .allowAdministration(certificate -> true)
+            .onOpen((locks, node) -> { // the only group
+              node.addListener(status -> isLeader.set(status.isLeader()));
+              node.onFailure(failure -> System.exit(1));
+            })
+            .start();
+    var unused = server.stopped().exceptionallyAsync(LockServer::exit);
+    Runtime.getRuntime().addShutdownHook(new Thread(server::close));
 
     URI url = URI.create(flag(args, "--listen-client-urls="));
     HttpServer http = HttpServer.create(new InetSocketAddress(url.getHost(), url.getPort()), 0);
-    http.createContext("/health", call -> respond(call, probes.add(1).join() > 0));
-    http.createContext("/leader", call -> respond(call, node.status().isLeader()));
+    http.createContext("/health", call -> respond(call, server.whyNotReady().isEmpty() && grantsLock(server)));
+    http.createContext("/leader", call -> respond(call, isLeader.get()));
     http.setExecutor(Executors.newCachedThreadPool());
     http.start();
+  }
+
+  private static @Nullable Void exit(Throwable failure) {
+    System.exit(1);
+    return null;
+  }
+
+  private static boolean grantsLock(RaftServer server) {
+    Optional<LockHold> hold = server.locks().withTtl(TTL).tryAcquire("probe-" + UUID.randomUUID(), Duration.ZERO).join();
+    hold.ifPresent(LockHold::close);
+    return hold.isPresent();
   }
 
   private static String flag(String[] args, String prefix) {

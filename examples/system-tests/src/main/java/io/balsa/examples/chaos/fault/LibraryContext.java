@@ -1,20 +1,11 @@
 package io.balsa.examples.chaos.fault;
 
 import io.balsa.examples.chaos.checker.Findings;
-import io.balsa.examples.chaos.cluster.LockServer;
 import io.balsa.examples.chaos.cluster.Supervisor;
 import io.balsa.kv.testkit.cluster.ClusterMember;
-import io.balsa.kv.testkit.process.FreePorts;
-import io.balsa.kv.testkit.process.HarnessException;
-import io.balsa.raft.client.RaftClient;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.server.RaftAdmin;
-import io.balsa.raft.spi.Transport.Dialer;
-import io.balsa.raft.transport.netty.NettyDialer;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,23 +43,9 @@ public final class LibraryContext extends FaultContext {
     }
   }
 
-  /** Readmits a member without data: it becomes a learner, and then a voter. */
+  /** The cluster refills a member without data by itself. */
   @Override
-  void replace(ClusterMember member) {
-    Map<String, String> ports = new HashMap<>();
-    members()
-        .forEach(
-            each -> ports.put(LockServer.endpoint(each), FreePorts.HOST + ":" + each.peerPort()));
-    try (Dialer dialer = NettyDialer.plaintext();
-        RaftClient client =
-            RaftClient.connect(
-                (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout),
-                String.join(",", ports.keySet()))) {
-      RaftAdmin.of(client).addMember(GroupId.DEFAULT, LockServer.endpoint(member));
-    } catch (IllegalStateException e) {
-      throw new HarnessException("can't readmit " + member.name() + ": " + e.getMessage());
-    }
-  }
+  void replace(ClusterMember member) {}
 
   /** The health check of {@link #restore} has already written through each member. */
   @Override

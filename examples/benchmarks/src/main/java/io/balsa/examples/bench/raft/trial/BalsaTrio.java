@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ final class BalsaTrio implements Trio {
       RocksMemory memory = workload == Workload.GROUPS ? new RocksMemory(512 << 20) : null;
       for (int i = 0; i < workload.groups(); i++) {
         StateMachine<Long> state =
-            memory == null ? new Counter() : new Table(data.resolve("state" + i), memory);
+            memory == null ? new Counter<Long>(count -> count) : new Table(data.resolve("state" + i), memory);
         if (state instanceof Table table) {
           tables.add(table);
         }
@@ -73,7 +74,7 @@ final class BalsaTrio implements Trio {
     }
   }
 
-  static Map<NodeId, InetSocketAddress> addresses(List<Integer> ports) {
+  private static Map<NodeId, InetSocketAddress> addresses(List<Integer> ports) {
     Map<NodeId, InetSocketAddress> addresses = new TreeMap<>();
     ports.forEach(
         port -> addresses.put(NodeId.of("n" + port), new InetSocketAddress("127.0.0.1", port)));
@@ -131,12 +132,17 @@ final class BalsaTrio implements Trio {
   }
 
   /** Counts commands in memory. */
-  static final class Counter implements StateMachine<Long> {
+  static final class Counter<R> implements StateMachine<R> {
     private final AtomicLong count = new AtomicLong();
+    private final LongFunction<R> result;
+
+    Counter(LongFunction<R> result) {
+      this.result = result;
+    }
 
     @Override
-    public Long apply(EntryId id, Bytes command) {
-      return count.incrementAndGet();
+    public R apply(EntryId id, Bytes command) {
+      return result.apply(count.incrementAndGet());
     }
 
     long commands() {
