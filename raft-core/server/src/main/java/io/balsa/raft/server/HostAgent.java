@@ -129,8 +129,8 @@ final class HostAgent {
       replicas.delete(id);
     } else if (group.getState() == State.LIVE) {
       if (replica != null && replica.isSupersededBy(group)) {
-        log.warn("{}: deleting its replica of {}, because the group was recovered without it", server.name(), group.getName());
-        replicas.delete(id);
+        log.warn("{}: replacing its replica of {}, because the group was recovered without it", server.name(), group.getName());
+        replicas.setAside(id);
       }
       if (group.getHoldersList().contains(server.name())) {
         replicas.ensureOpen(group);

@@ -91,7 +91,7 @@ public final class RaftServer implements RaftService {
     lane = host.runtime().lane("balsa-agent");
     timers = host.runtime().lane("balsa-server-timer");
     archives = new Archives(context);
-    replicas = new Replicas(context, archives, timers, new ReplicaListener());
+    replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
     agent = new HostAgent(context, replicas, new Controller(context, archives), lane);
     service = new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
     client = new RaftClient(dialer, List.copyOf(settings.seeds.values()), Optional.of(service), settings.timeout, host.runtime(), () -> {});
@@ -405,7 +405,7 @@ public final class RaftServer implements RaftService {
       return this;
     }
 
-    /** Sets how long the data of a deleted group is kept for {@link RaftAdmin#undeleteGroup}. Default: one day. */
+    /** Sets how long deleted groups, and replicas that a recovery has replaced, are kept. Default: one day. */
     public Builder retention(Duration value) {
       retention = value;
       return this;

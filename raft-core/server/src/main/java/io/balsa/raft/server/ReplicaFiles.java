@@ -1,5 +1,7 @@
 package io.balsa.raft.server;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
 import java.util.Map;
@@ -16,6 +18,7 @@ final class ReplicaFiles {
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
    *   deleted/ID         the same for a deleted group, whose data is kept for a while
+   *   superseded/        see SupersededReplicas
    */
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
@@ -28,13 +31,16 @@ final class ReplicaFiles {
 
   final SortedMap<Long, String> deleted;
 
+  final SupersededReplicas superseded;
+
   private interface Step<T> {
     T run() throws IOException;
   }
 
-  ReplicaFiles(Disk disk, Path root) {
-    this.disk = disk;
-    this.root = root;
+  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane) {
+    this.disk = server.settings().disk;
+    this.root = server.settings().directory;
+    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane));
     this.running = onDisk(() -> list(root.resolve(RUNNING)));
     this.deleted = onDisk(() -> list(root.resolve(DELETED)));
     deleted.keySet().removeAll(running.keySet());
@@ -78,7 +84,11 @@ final class ReplicaFiles {
   }
 
   void deleteState(long group) {
-    delete(state(group));
+    Path state = state(group);
+    delete(onDisk(() -> {
+      superseded.finish(GroupId.of(group), state);
+      return state;
+    }));
   }
 
   private void mark(String directory, Map<Long, String> copy, long group, String name) {

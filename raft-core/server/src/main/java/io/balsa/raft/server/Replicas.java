@@ -66,13 +66,13 @@ final class Replicas {
     void onFailure(NodeStoppedException failure);
   }
 
-  Replicas(ServerContext server, Archives archives, RaftRuntime.Lane timers, Listener listener) {
+  Replicas(ServerContext server, Archives archives, RaftRuntime.Lane lane, RaftRuntime.Lane timers, Listener listener) {
     this.server = server;
     this.host = server.host();
     this.archives = archives;
     this.timers = timers;
     this.listener = listener;
-    this.files = new ReplicaFiles(server.settings().disk, server.settings().directory);
+    this.files = new ReplicaFiles(server, lane);
   }
 
   /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
@@ -230,6 +230,14 @@ return Optional.empty();
     host.deleteGroup(GroupId.of(group));
     files.forget(group);
     failures.remove(group);
+  }
+
+  /** Deletes a replica whose history a recovery has replaced, and keeps a copy for a while. */
+  void setAside(long group) {
+    GroupId id = GroupId.of(group);
+    close(group);
+    host.useStores(id, (store, snapshots) -> files.superseded.begin(id, store, snapshots));
+    delete(group);
   }
 
   /**

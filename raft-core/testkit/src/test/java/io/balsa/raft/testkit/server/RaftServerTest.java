@@ -18,6 +18,7 @@ import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import java.io.IOException;
 import io.balsa.raft.testkit.world.World;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -200,6 +201,31 @@ final class RaftServerTest {
     servers.awaitReady();
     servers.crash("n1");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void replicaThatARecoveryReplacesIsKeptForAWhileWithTheLostCommands() throws IOException {
+    servers.settings = (host, builder) -> builder.retention(Duration.ofMinutes(1));
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.crash("n1");
+    for (int i = 0; i < 30; i++) {
+      servers.add("a", 1);
+    }
+    servers.crash("n2", "n3");
+    servers.start("n1");
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.start("n2");
+    servers.start("n3");
+    servers.admin().recover(List.of());
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+    servers.crash("n2");
+    assertThat(servers.supersededSums("n2")).contains(1030L);
+
+    servers.start("n2");
+    world.sleep(61 * World.SECOND);
+    assertThat(servers.disk("n2").files().list(Servers.DATA.resolve("superseded"))).isEmpty();
   }
 
   @Test

@@ -1,5 +1,18 @@
 package io.balsa.raft.testkit.server;
+import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.OfflineLog;
+import java.util.Optional;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.SnapshotStore;
 import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
 import java.util.function.BiConsumer;
 import io.balsa.raft.model.Bytes;
 import java.util.concurrent.CompletableFuture;
@@ -153,6 +166,39 @@ final class Servers {
   /** Returns the sums of all {@link #GROUPS}. */
   List<Long> sums() {
     return GROUPS.stream().map(group -> add(group, 0)).toList();
+  }
+
+  /** Recovers each replica that a stopped host has set aside as a node of its own, and returns their sums. */
+  List<Long> supersededSums(String host) throws IOException {
+    SimProcess process = world.newProcess("operator");
+    Disk files = disk(host).mount(process);
+    Path root = DATA.resolve("superseded");
+    List<Long> sums = files.list(root).stream()
+        .map(name -> world.join(CompletableFuture.supplyAsync(() -> sumOf(host, process, files, root.resolve(name)), process::spawn)))
+        .toList();
+    process.crash();
+    return sums;
+  }
+
+  private long sumOf(String host, SimProcess process, Disk files, Path copy) {
+    NodeId self = NodeId.of(host);
+    LogStore log = FileLogStore.on(files, copy.resolve("log"), 1 << 20);
+    SnapshotStore snapshots = FileSnapshotStore.on(files, copy.resolve("snapshots"));
+    GroupId group = log.groups().firstKey();
+    var unused = OfflineLog.makeOnlyVoter(log, snapshots, group, self, Optional.empty(), Membership::data);
+    log.close();
+    SimNetwork isolated = new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
+    try (RaftHost alone =
+        RaftHost.builder(self)
+            .runtime(process)
+            .transport(new SimEndpoints(isolated, process).transport(self, "operator"))
+            .logStore(FileLogStore.on(files, copy.resolve("log"), 1 << 20))
+            .snapshotStore(snapshots)
+            .start()) {
+      Counter counter = new Counter();
+      RaftNode<?> node = alone.openGroup(group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
+      return world.join(node.query(ReadMode.LOCAL, () -> counter.value));
+    }
   }
 
   /** Returns the number of data groups of which a host has files. */
