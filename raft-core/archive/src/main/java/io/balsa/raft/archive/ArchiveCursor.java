@@ -1,4 +1,7 @@
 package io.balsa.raft.archive;
+import java.util.stream.Collectors;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
 
 import io.balsa.raft.LogBatch;
 import io.balsa.raft.archive.ObjectCodec.SegmentBody;
@@ -25,6 +28,9 @@ public final class ArchiveCursor {
 
   /** The last entry that was returned. Its term is 0 if only its index is known. */
   private Position position;
+
+  /** The group's version in the restored state. */
+  private int version;
 
   /**
    * Consecutive entries of all kinds, at least one.
@@ -100,10 +106,30 @@ public final class ArchiveCursor {
         break;
       }
       Entry last = entries.get(entries.size() - 1);
+      for (Entry entry : entries) {
+        if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+          raiseVersion(machine, Membership.decode(entry.payload()));
+        }
+      }
       machine.applyAll(new LogBatch(entries).commands(), last.id(), new IgnoredResults<>());
       applied = Position.of(last);
     }
     return applied;
+  }
+
+  /** Checks that the state machine understands what follows a membership. Older code would refuse, and so lose, commands. */
+  void raiseVersion(StateMachine<?> machine, Membership members) {
+    version = Math.max(version, members.version());
+    if (machine.version() < version) {
+      throw new InvalidConfigException(
+          "the archived group has version %d, but this state machine has version %d. Restore with the newer code"
+              .formatted(version, machine.version()));
+    }
+  }
+
+  /** Returns the members of a restored group with the version that it had reached. */
+  Membership withVersion(Membership members) {
+    return version == 0 ? members : members.withVersions(members.members().stream().collect(Collectors.toMap(id -> id, id -> version)));
   }
 
   private ArchiveException missing(long lastIndex) {

@@ -143,8 +143,10 @@ public final class TimelineReader {
   public ArchiveCursor restoreSnapshot(StateMachine<?> machine, ArchivedObject snapshot)
       throws IOException {
     Manifest manifest = manifest(snapshot);
+    ArchiveCursor cursor = new ArchiveCursor(this, Position.of(manifest.meta()));
+    cursor.raiseVersion(machine, manifest.meta().membership().membership());
     new SnapshotDownload(archive, manifest).restore(machine);
-    return new ArchiveCursor(this, Position.of(manifest.meta()));
+    return cursor;
   }
 
   /** Restores the newest intact snapshot within the limit. Logs a warning for each damaged one. */
@@ -174,6 +176,7 @@ public final class TimelineReader {
    * Restores the state after the last entry within the limit, and returns this entry.
    *
    * @throws ArchiveException if a necessary object is damaged or missing, or if the archive ends before the limit's index
+   * @throws io.balsa.raft.model.InvalidConfigException if the state machine is older than the archived group
    */
   public LogPoint restore(StateMachine<?> machine, LogPoint limit) throws IOException {
     return restoreSnapshot(machine, limit).replay(machine, limit).point();
@@ -206,10 +209,11 @@ public final class TimelineReader {
           group + ": the log or the state isn't empty. Restore into a new directory");
     }
     long epoch = archive.latestEpochBefore(newTimeline);
-    Position last = restoreSnapshot(machine, limit).replay(machine, limit);
+    ArchiveCursor cursor = restoreSnapshot(machine, limit);
+    Position last = cursor.replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());
     SnapshotMeta meta =
-        new SnapshotMeta(id, new MembershipEntry(id, members.apply(id.index())), last.point().timeMillis());
+        new SnapshotMeta(id, new MembershipEntry(id, cursor.withVersion(members.apply(id.index()))), last.point().timeMillis());
     // A durable state that records only commands can end before the last entry.
     if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
       try (Snapshot state = machine.capture();

@@ -199,6 +199,35 @@ final class RestoreTest {
   }
 
   @Test
+  void restoredGroupKeepsItsVersionAndOlderCodeCannotRestoreIt() throws IOException {
+    RaftNode<Long> upgraded = restoreAfterWrites(new HashOfVersion2());
+    runtime.join(upgraded.propose(Bytes.ofLong(1)));
+    runtime.join(Archiver.start(upgraded, archive, Timeline.first("t1").branch("t2", 1)).flush());
+    Membership members = Membership.ofVoters(List.of(NodeId.of("a"), NodeId.of("b")));
+    var log = new MemoryLogStore();
+    var snapshots = new MemorySnapshotStore();
+    TimelineReader reader = archive.read("t2");
+
+    assertThatThrownBy(() -> reader.restore(new ArchivedGroup.Hash(), LogPoint.LATEST))
+        .hasMessageContaining("has version 2");
+    var unused = reader.restoreNode(new HashOfVersion2(), LogPoint.LATEST, "t3", log, snapshots, GroupId.DEFAULT, members);
+    assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().version()).isEqualTo(2);
+  }
+
+  private <R> RaftNode<R> restoreAfterWrites(StateMachine<R> machine) throws IOException {
+    long index = group.write(3);
+    group.flush();
+    return restore(machine, LogPoint.ofIndex(index), "t2");
+  }
+
+  private static final class HashOfVersion2 extends ArchivedGroup.Hash {
+    @Override
+    public int version() {
+      return 2;
+    }
+  }
+
+  @Test
   void sessionsAreRestoredWithTheirState() throws IOException {
     NodeId id = NodeId.of("sessions");
     var original = new ArchivedGroup.Hash();
