@@ -102,6 +102,9 @@ final class LockClient {
 
   /** Releases a hold after a TTL, in case a callback of its loss blocks or the group doesn't answer. */
   void limitRelease(LockHold hold) {
+    if (isClosed) { // All holds end, so nothing renews the lease for long.
+      return;
+    }
     unless(
         hold.released,
         LockLease.trustNanos(hold.ttl),
@@ -131,7 +134,8 @@ final class LockClient {
   CompletableFuture<Void> close() {
     isClosed = true;
     List<LockHold> all = List.copyOf(holds);
-    all.forEach(hold -> hold.end(closed()));
+    SessionException cause = closed();
+    all.forEach(hold -> hold.end(cause));
     return CompletableFuture.allOf(
         all.stream().map(hold -> hold.released).toArray(CompletableFuture<?>[]::new));
   }
