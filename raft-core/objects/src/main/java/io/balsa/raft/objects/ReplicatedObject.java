@@ -193,22 +193,30 @@ public final class ReplicatedObject<T> {
     return start(proxies.record(function, false)).thenApply(result -> null);
   }
 
-  /**
-   * Like {@link #async}, through a session of a group that no server hosts, and without a timeout. The simulator of the test kit
-   * calls objects in this way.
-   *
-   * @throws IllegalArgumentException if the method is a query
-   */
-  public static <T, V> CompletableFuture<V> propose(
-      RaftSession<Bytes> session, Class<T> type, Codec codec, Call<T, V> call) {
-    Encoded encoded = new Proxies<>(operations(type.getSimpleName(), type, codec)).record(call, true);
-    if (encoded.operation().isQuery()) {
-      throw new IllegalArgumentException(
-          encoded.operation()
-              + " is a query, and sessions can only propose commands. Use the results of commands,"
-              + " or query the state in the check of the workload");
+  /** Returns the commands of an object whose group no server hosts. The simulator of the test kit calls objects in this way. */
+  public static <T> InSessions<T> inSessions(Class<T> type, Codec codec) {
+    return new InSessions<>(new Proxies<>(operations(type.getSimpleName(), type, codec)));
+  }
+
+  /** Calls commands through sessions that the caller manages. Immutable. */
+  public static final class InSessions<T> {
+    private final Proxies<T> proxies;
+
+    private InSessions(Proxies<T> proxies) {
+      this.proxies = proxies;
     }
-    return decode(encoded, session.propose(encoded.inSession(session.id())));
+
+    /** Like {@link ReplicatedObject#async}, without a timeout. Throws an {@link IllegalArgumentException} for a query. */
+    public <V> CompletableFuture<V> async(RaftSession<Bytes> session, Call<T, V> call) {
+      Encoded encoded = proxies.record(call, true);
+      if (encoded.operation().isQuery()) {
+        throw new IllegalArgumentException(
+            encoded.operation()
+                + " is a query, and sessions can only propose commands. Use the results of commands,"
+                + " or query the state in the check of the workload");
+      }
+      return decode(encoded, session.propose(encoded.inSession(session.id())));
+    }
   }
 
   /**

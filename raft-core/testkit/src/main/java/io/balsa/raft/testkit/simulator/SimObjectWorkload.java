@@ -27,6 +27,7 @@ public abstract class SimObjectWorkload<T>
   private final Supplier<? extends T> initial;
   private final Codec codec;
   private final int version;
+  private final ReplicatedObject.InSessions<T> commands;
 
   /** The object within each state machine. Several runs can share a workload. */
   private final Map<StateMachine<?>, T> objects = Collections.synchronizedMap(new WeakHashMap<>());
@@ -42,11 +43,12 @@ public abstract class SimObjectWorkload<T>
     this.initial = initial;
     this.codec = codec;
     this.version = version;
+    this.commands = ReplicatedObject.inSessions(type, codec);
   }
 
   /** Calls a command in {@link #work}, like {@link ReplicatedObject#async}. */
   protected final <V> CompletableFuture<V> async(RaftSession<Bytes> session, ReplicatedObject.Call<T, V> call) {
-    return ReplicatedObject.propose(session, type, codec, call);
+    return commands.async(session, call);
   }
 
   /** Like {@link #async}, for methods without a result. */
