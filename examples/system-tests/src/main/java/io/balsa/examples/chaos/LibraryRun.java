@@ -20,7 +20,7 @@ import io.balsa.raft.server.LockHold;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.ReplicatedLocks;
 import io.balsa.raft.spi.Transport.Dialer;
-import io.balsa.raft.transport.netty.NettyDialer;
+import io.balsa.raft.transport.netty.NettyNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -86,7 +86,7 @@ final class LibraryRun {
   /** A client that shares the links of one member, and therefore its network faults. */
   private final class Contender {
     final Map<String, String> proxies = new HashMap<>();
-    final Dialer dialer = NettyDialer.plaintext();
+    final Dialer dialer = new NettyNetwork().dialer();
     final Repeater thread;
     volatile RaftClient client;
     volatile ReplicatedLocks locks;

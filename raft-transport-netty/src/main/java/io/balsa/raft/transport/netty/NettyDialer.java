@@ -22,7 +22,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /** Connects a client to hosts with a {@link NettyTransport}. Uses one I/O thread, and one connection per host. Thread-safe. */
-public final class NettyDialer implements Dialer {
+final class NettyDialer implements Dialer {
   private static final long RECONNECT_MILLIS = 100;
 
   private final Optional<TlsContexts> tls;
@@ -36,20 +36,10 @@ public final class NettyDialer implements Dialer {
   private final Map<String, DialedConnection> connections = new HashMap<>();
   private boolean isClosed;
 
-  /** Creates a dialer for hosts that have a {@link NettyTransportBuilder#clusterId}. Other hosts refuse it. */
-  public NettyDialer(long clusterId, Optional<TlsContexts> tls) {
+  /** @param clusterId the {@link NettyTransportBuilder#clusterId} of the hosts. Other hosts refuse the dialer */
+  NettyDialer(long clusterId, Optional<TlsContexts> tls) {
     this.tls = tls;
     this.clusterId = clusterId;
-  }
-
-  /** Returns a dialer for hosts without TLS. */
-  public static NettyDialer plaintext() {
-    return new NettyDialer(0, Optional.empty());
-  }
-
-  /** Returns a dialer that encrypts all connections, and presents its certificate to the hosts. */
-  public static NettyDialer tls(TlsContexts contexts) {
-    return new NettyDialer(0, Optional.of(contexts));
   }
 
   @Override

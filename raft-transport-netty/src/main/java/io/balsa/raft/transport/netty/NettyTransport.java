@@ -349,7 +349,7 @@ public final class NettyTransport implements Transport {
     return Optional.ofNullable(peers.get(id)).flatMap(Peer::connectionAge);
   }
 
-  /** Accepts the connections of {@link NettyDialer}s. With TLS, this needs {@link NettyTransportBuilder#peerIdentity}. */
+  /** Accepts the connections of {@linkplain NettyNetwork#dialer clients}. With TLS, this needs {@link NettyTransportBuilder#peerIdentity}. */
   @Override
   public void serveClients(ClientHandler handler) {
     if (settings.security().tls().isPresent() && settings.security().identity().isEmpty()) {

@@ -18,7 +18,7 @@ import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.spi.Transport.Network;
 import io.balsa.raft.testkit.zoo.PatchCompiler;
 import io.balsa.raft.testkit.zoo.PlantedBug;
-import io.balsa.raft.transport.netty.NettyDialer;
+import io.balsa.raft.transport.netty.NettyNetwork;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -67,7 +67,7 @@ public final class LockServer {
       member.launch();
       ports.put(endpoint(member), FreePorts.HOST + ":" + member.peerPort());
     }
-    try (Dialer dialer = NettyDialer.plaintext();
+    try (Dialer dialer = new NettyNetwork().dialer();
         RaftClient client = connect(ports.keySet(), (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout))) {
       client.admin().bootstrap();
     }
