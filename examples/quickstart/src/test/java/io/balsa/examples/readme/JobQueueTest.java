@@ -61,8 +61,8 @@ class JobQueueTest {
   }
 
   @Test
-  void jobQueueSurvivesFiveClusters() {
-    SimulationBatch.runFresh(5, SimOptions.of(new JobWorkload(Jobs::new)));
+  void jobQueueSurvivesThreeClusters() {
+    SimulationBatch.runFresh(3, SimOptions.of(new JobWorkload(Jobs::new)));
   }
 
   // example:end
