@@ -384,11 +384,6 @@ public final class RaftNode<R> implements AutoCloseable {
     return driver.runtime();
   }
 
-  /** Returns the transport of the node's host, to {@linkplain Transport#serveClients serve clients} on it. */
-  public Transport transport() {
-    return driver.transport();
-  }
-
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {
     return statusOf(driver.status());
@@ -399,7 +394,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * doesn't know it. A {@link Membership} contains only the addresses that were set by a membership change.
    */
   public Optional<String> endpoint(NodeId member) {
-    return transport().endpoint(member);
+    return driver.transport().endpoint(member);
   }
 
   /**
@@ -479,17 +474,6 @@ public final class RaftNode<R> implements AutoCloseable {
             handler.run();
           }
         });
-  }
-
-  /**
-   * Ties this node to its process, for programs that need the node. The process ends with the status 1 if the node has
-   * {@linkplain #onFailure failed}, and with 0 if it was {@linkplain #onRemoved removed}. If the process ends for another
-   * reason, for example because of a signal, the node is {@linkplain #close closed} first.
-   */
-  public void bindToProcess() {
-    onFailure(failure -> System.exit(1));
-    onRemoved(() -> System.exit(0));
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "balsa-exit"));
   }
 
   /**

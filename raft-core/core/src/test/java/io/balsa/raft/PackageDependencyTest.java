@@ -197,11 +197,7 @@ final class PackageDependencyTest {
         .resideOutsideOfPackages(ROOT + ".runtime..", ROOT + ".file..")
         .should()
         .callConstructorWhere(
-            target(owner(assignableTo(Thread.class)))
-                .and(
-                    DescribedPredicate.describe(
-                        "other than a shutdown hook",
-                        call -> !call.getOrigin().getName().equals("bindToProcess"))))
+            target(owner(assignableTo(Thread.class))))
         .orShould()
         .dependOnClassesThat(assignableTo(java.util.concurrent.ExecutorService.class))
         .orShould()
