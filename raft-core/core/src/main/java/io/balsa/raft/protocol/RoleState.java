@@ -59,6 +59,7 @@ sealed interface RoleState {
 
     void clearLeader() {
       leader = Optional.empty();
+      isQuiescent = false;
     }
   }
 
