@@ -1,27 +1,31 @@
 package io.balsa.raft.server;
-import io.balsa.raft.model.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.balsa.raft.model.HostIdentity;
-import java.util.List;
-import io.balsa.raft.model.NodeId;
+
 import io.balsa.raft.NodeStatus;
-import java.util.OptionalLong;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.spi.RaftRuntime;
-import java.util.Set;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
-import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
-import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Executes the requests of {@link RaftAdmin} on a host. Thread-safe; no method blocks. */
 final class AdminService {
   private static final int REPLICAS_MAX = 9;
+
+  /** After this time, the administrator may have given up, and the lost hosts may have returned. */
+  private static final long REPORT_AGE_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);
 
   private final ServerContext server;
   private final Replicas replicas;
@@ -48,30 +52,30 @@ final class AdminService {
       throw new IllegalStateException(server.name() + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
     }
     return switch (request.getRequestCase()) {
-      case REPORT -> report();
+      case REPORT -> report(request.getReport());
       case BOOTSTRAP -> bootstrap();
-      case ADD_HOST -> change((metadata, change) -> addHost(metadata, change, request.getAddHost()));
-      case REMOVE_HOST -> change((metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
-      case SET_REPLICAS -> change((metadata, change) -> setReplicas(change, request.getSetReplicas()));
-      case CREATE_GROUP -> change((metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
-      case DELETE_GROUP -> change((metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
-      case UNDELETE_GROUP -> change((metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
-      case DECLARE_LOST -> change((metadata, change) -> declareLost(metadata, change, request.getDeclareLost().getNamesList()));
+      case ADD_HOST -> change(request, (metadata, change) -> addHost(metadata, change, request.getAddHost()));
+      case REMOVE_HOST -> change(request, (metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
+      case SET_REPLICAS -> change(request, (metadata, change) -> setReplicas(change, request.getSetReplicas()));
+      case CREATE_GROUP -> change(request, (metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
+      case DELETE_GROUP -> change(request, (metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
+      case UNDELETE_GROUP -> change(request, (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
+      case DECLARE_LOST -> change(request, (metadata, change) -> declareLost(metadata, change, request.getDeclareLost().getNamesList()));
       case RECOVER -> onReplica(request.getRecover(), replica -> replicas.recover(replica.getGroup(), replica.getEpoch()));
       case DISCARD -> onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
       case REQUEST_NOT_SET -> throw new IllegalArgumentException("this host is too old for the request; upgrade it");
     };
   }
 
-  private CompletableFuture<Bytes> report() {
+  private CompletableFuture<Bytes> report(boolean isComplete) {
     CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
     timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
-    var reports = replicas.open.values().stream().map(replica -> replica.report(tooLate)).toList();
+    var reports = replicas.open.values().stream().filter(replica -> isComplete || replica.id().value() == Metadata.GROUP).map(replica -> replica.report(tooLate)).toList();
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> {
               HostIdentity identity = server.host().identity();
-              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setMetadata(server.metadata().state().toSnapshot());
+              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setNanos(server.runtime().nanoTime()).setMetadata(server.metadata().state().toSnapshot());
               report.addAllConfiguredGroups(server.settings().machines.keySet());
 server.settings().wantedHosts.keySet().forEach(host -> report.addWantedHosts(host.value()));
 reports.forEach(replica -> report.addReplicas(replica.join()));
@@ -99,7 +103,7 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
   }
 
   /** Decides on the current metadata, and commits the change unless the metadata has changed meanwhile. */
-  private CompletableFuture<Bytes> change(Decision decision) {
+  private CompletableFuture<Bytes> change(AdminRequest request, Decision decision) {
     RaftNode<Boolean> node = replicas.metadataNode().orElse(null);
     if (node == null) {
       return CompletableFuture.completedFuture(Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
@@ -108,8 +112,11 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
         .thenComposeAsync(
             index -> {
               Metadata metadata = server.metadata().state();
-              MetadataChange.Builder change = metadata.change();
-              String obstacle = metadata.version() == 0 ? "the cluster is starting" : decision.decide(metadata, change);
+              if (metadata.version() == 0 || metadata.administered() > request.getVersion()) {
+                return CompletableFuture.completedFuture(metadata.version() == 0 ? "the cluster is starting" : "another request has come first");
+              }
+              MetadataChange.Builder change = metadata.change().setAdministered(metadata.version() + 1);
+              String obstacle = decision.decide(metadata, change);
               return Metadata.isEmpty(change)
                   ? CompletableFuture.completedFuture(obstacle)
                   : node.propose(Protobuf.encode(change))
@@ -231,6 +238,10 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     }
     return CompletableFuture.supplyAsync(
         () -> {
+          long age = server.runtime().nanoTime() - replica.getReportedNanos();
+          if (age < 0 || age > REPORT_AGE_NANOS_MAX) {
+            return Bytes.utf8("the request has come too late");
+          }
           try {
             action.accept(replica);
             return Bytes.EMPTY;

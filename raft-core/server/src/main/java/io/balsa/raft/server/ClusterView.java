@@ -1,21 +1,23 @@
 package io.balsa.raft.server;
-import java.util.ArrayList;
-import java.util.Comparator;
+
 import io.balsa.raft.model.EntryId;
-import java.util.List;
-import java.util.Map;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
-import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
-import io.balsa.raft.server.wire.ClusterWire.HostReport;
-import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.stream.Collectors;
 
 /**
  * What the hosts that answer report, at about the same time. Immutable.
@@ -26,7 +28,21 @@ import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
  */
 record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> endpoints, SortedMap<String, String> problems) {
   /** A host's report about one replica. */
-  record Copy(String host, ReplicaReport report) {
+  record Copy(HostReport source, ReplicaReport report) {
+    String host() {
+      return source.getName();
+    }
+
+    /** Returns whether this is the directory with which the host votes in these members, or may do so. */
+    boolean isVoterIn(Membership members) {
+      NodeId id = NodeId.of(host());
+      return members.isVoter(id) && members.directories().getOrDefault(id, source.getDirectory()) == source.getDirectory();
+    }
+
+    String timeline() {
+      return GroupTags.of(membership()).getTimeline();
+    }
+
     boolean hasData() {
       return report.getFailure().isEmpty() && !report.getBlank();
     }
@@ -43,23 +59,32 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
   /** Returns the newest copy of the metadata. */
   Metadata metadata() {
     return copies(Metadata.GROUP).stream()
-        .max(Comparator.comparing((Copy copy) -> copy.report().getReady()).thenComparing(copy -> copy.report().getEpoch()).thenComparing(copy -> snapshotOf(copy).getVersion()))
-        .map(copy -> Metadata.of(snapshotOf(copy)))
+        .max(Comparator.comparing((Copy copy) -> copy.report().getReady()).thenComparing(copy -> copy.report().getEpoch()).thenComparing(copy -> copy.source().getMetadata().getVersion()))
+        .map(copy -> Metadata.of(copy.source().getMetadata()))
         .orElse(Metadata.EMPTY);
   }
 
-  private MetadataChange snapshotOf(Copy copy) {
-    return Objects.requireNonNull(reports.get(copy.host())).getMetadata();
+  /** Returns the endpoints of the hosts whose metadata a linearizable read has confirmed. */
+  List<String> current() {
+    return ready(Metadata.GROUP).stream().map(copy -> Objects.requireNonNull(endpoints.get(copy.host()))).toList();
   }
 
-  /** Returns whether a linearizable read has confirmed the metadata. */
-  boolean isCurrent() {
-    return copies(Metadata.GROUP).stream().anyMatch(copy -> copy.report().getReady());
+  List<Copy> ready(long group) {
+    return copies(group).stream().filter(copy -> copy.report().getReady()).toList();
+  }
+
+  /** Returns the replicas of the metadata group that can't follow its leader, because a recovery has replaced their history. */
+  List<Copy> leftBehind() {
+    List<Copy> ready = ready(Metadata.GROUP);
+    return copies(Metadata.GROUP).stream()
+        .filter(copy -> copy.hasData() && copy.report().getLeader().isEmpty())
+        .filter(copy -> !ready.isEmpty() && ready.stream().allMatch(other -> other.report().getEpoch() >= copy.report().getEpoch() && !other.timeline().equals(copy.timeline())))
+        .toList();
   }
 
   List<Copy> copies(long group) {
     return reports.values().stream()
-        .flatMap(host -> host.getReplicasList().stream().filter(replica -> replica.getGroup() == group).map(replica -> new Copy(host.getName(), replica)))
+        .flatMap(host -> host.getReplicasList().stream().filter(replica -> replica.getGroup() == group).map(replica -> new Copy(host, replica)))
         .toList();
   }
 
@@ -69,9 +94,13 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     if (metadata.version() == 0) {
       pending.add(reports.isEmpty() ? "no host of a cluster answers: " + problems : "the cluster is starting");
     }
-    List<ClusterStatus.Host> hosts = metadata.hosts().values().stream().map(host -> status(host, pending)).toList();
+    Collection<List<String>> sides = ready(Metadata.GROUP).stream().collect(Collectors.groupingBy(Copy::timeline, LinkedHashMap::new, Collectors.mapping(Copy::host, Collectors.toList()))).values();
+    if (sides.size() > 1) {
+      pending.add(sides.stream().map(List::toString).collect(Collectors.joining(" and ")) + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
+    }
+    List<ClusterStatus.Host> hosts = metadata.hosts().values().stream().map(host -> status(metadata, host, pending)).toList();
     List<ClusterStatus.Group> groups =
-        metadata.groups().values().stream().filter(group -> group.getState() != State.PURGED).sorted(Comparator.comparing(GroupRecord::getName)).map(group -> status(group, pending)).toList();
+        metadata.groups().values().stream().filter(group -> group.getState() != State.PURGED).sorted(Comparator.comparing(GroupRecord::getName)).map(group -> status(metadata, group, pending)).toList();
     // The leader of the metadata group is about to make these changes.
     Placement placement = new Placement(metadata, host -> true);
     if (pending.isEmpty() && (metadata.live().stream().anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList())) || placement.nextBalancingStep().isPresent())) {
@@ -87,25 +116,32 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     return new ClusterStatus(cluster, metadata.replicas(), hosts, groups, pending);
   }
 
-  private ClusterStatus.Host status(HostRecord host, List<String> pending) {
+  private ClusterStatus.Host status(Metadata metadata, HostRecord host, List<String> pending) {
     HostReport report = reports.get(host.getName());
     if (host.getLeaving()) {
-      pending.add(host.getName() + " is leaving");
-    } else if (report == null) {
+      boolean isNeeded = metadata.live().stream().anyMatch(group -> group.getPlacesList().contains(host.getName()));
+      pending.add(host.getName() + " is leaving" + (isNeeded ? ", but no host can take its replicas. Add one, or lower the number of replicas" : ""));
+    }
+    if (report == null) {
       pending.add(host.getName() + " at " + host.getEndpoint() + ": " + problems.getOrDefault(host.getEndpoint(), "another host answers there"));
-    } else if (report.getDirectory() != host.getDirectory()) {
-      pending.add(host.getName() + " hasn't joined. If a recovery has left it behind, call recover again");
+    } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
+      pending.add(host.getName() + " has missed a recovery; call recover again");
+    } else if (!current().isEmpty() && (report.getDirectory() != host.getDirectory() || !current().contains(endpoints.get(host.getName())))) {
+      pending.add(host.getName() + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
     }
     return new ClusterStatus.Host(host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
   }
 
-  private ClusterStatus.Group status(GroupRecord group, List<String> pending) {
+  private ClusterStatus.Group status(Metadata metadata, GroupRecord group, List<String> pending) {
     List<Copy> copies = copies(group.getId());
     List<String> ready = copies.stream().filter(copy -> copy.report().getReady()).map(Copy::host).toList();
     Optional<Copy> leader = copies.stream().filter(copy -> copy.report().getReady() && copy.report().getLeader().equals(copy.host())).findAny();
     boolean isDeleted = group.getState() == State.DELETED;
     copies.stream().filter(copy -> !isDeleted && !copy.report().getFailure().isEmpty())
         .forEach(copy -> pending.add("the replica of %s on %s has stopped: %s".formatted(group.getName(), copy.host(), copy.report().getFailure())));
+    copies.stream().map(copy -> copy.report().getLeader()).distinct()
+        .filter(host -> !host.isEmpty() && !metadata.hosts().containsKey(host))
+        .forEach(host -> pending.add("%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
     if (isDeleted && group.getHoldersCount() > 0) {
       pending.add(group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
     } else if (!isDeleted && leader.isEmpty()) {
@@ -114,7 +150,8 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
       pending.add(group.getName() + " is moving to " + group.getPlacesList());
     } else if (!isDeleted) {
       Membership members = leader.get().membership();
-      List<String> behind = group.getPlacesList().stream().filter(host -> !ready.contains(host) || !members.directories().containsKey(NodeId.of(host))).toList();
+      List<String> behind = new ArrayList<>(group.getPlacesList());
+      copies.stream().filter(copy -> copy.report().getReady() && copy.isVoterIn(members) && members.directories().containsKey(NodeId.of(copy.host()))).forEach(copy -> behind.remove(copy.host()));
       if (!behind.isEmpty()) {
         pending.add(behind + " haven't caught up with " + group.getName());
       }

@@ -1,25 +1,27 @@
 package io.balsa.raft.server;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.CompletableFuture;
-import java.util.HashMap;
-import io.balsa.raft.model.InvalidConfigException;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.balsa.raft.model.Membership;
+
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.NodeStoppedException;
-import org.jspecify.annotations.Nullable;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
-import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.StorageException;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.RaftRuntime;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes this host follow the metadata: opens and deletes its replicas, moves the groups that it leads, and reports what it has
@@ -102,10 +104,12 @@ final class HostAgent {
     }
     Controller.releaseDeletedGroups(metadata, List.of(server.name()), change);
     NodeStatus status = node.status();
-    if (Metadata.isEmpty(change) && status.isLeader()) {
-      change = controller.nextChange(metadata, status);
+    if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
+      if (Metadata.isEmpty(change) && status.isLeader()) {
+        change = controller.nextChange(metadata, status);
+      }
+      register(metadata, status, change);
     }
-    register(metadata, status, change);
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
       proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
     }
@@ -155,7 +159,7 @@ final class HostAgent {
     }
   }
 
-  /** Records this host's directory, and the groups on it that a recovery of the metadata has forgotten. */
+  /** Records this host's directory, and that the metadata of this epoch has all of its groups. */
   private void register(Metadata metadata, NodeStatus status, MetadataChange.Builder change) {
     HostRecord old = metadata.hosts().get(server.name());
     if (old == null || change.getHostsCount() + change.getRemovedHostsCount() > 0) {
@@ -167,28 +171,33 @@ final class HostAgent {
           "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
     }
     HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).build();
-    if (own.equals(old)) {
-      return;
+    if (!own.equals(old)) {
+      change.addHosts(own);
     }
-    change.addHosts(own);
-    replicas.files.running.forEach(
-        (id, name) -> {
-          Replica replica = replicas.open.get(id);
-          if (!metadata.groups().containsKey(id) && replica != null && !replica.status().membership().voters().isEmpty()) {
-            change.addGroups(forgotten(metadata, name, replica));
-          }
-        });
   }
 
-  /** If the name has another group by now, the forgotten one counts as deleted. */
-  private GroupRecord forgotten(Metadata metadata, String name, Replica replica) {
-    Membership members = replica.status().membership();
-    boolean isTaken = metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
-    log.warn("{}: the metadata has lost the group {} (g{}); recording it again{}", server.name(), name, replica.id().value(), isTaken ? " as deleted, because its name is in use" : "");
-    GroupRecord.Builder group = GroupRecord.newBuilder().setId(replica.id().value()).setName(name).setEpoch(replica.epoch()).setTimeline(GroupTags.of(members).getTimeline());
-    if (isTaken) {
-      group.setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis());
+  /** Records one stored group that a recovery of the metadata has lost, if there is any. Returns whether it has. */
+  private boolean recordForgotten(Metadata metadata, MetadataChange.Builder change) {
+    SortedMap<Long, String> stored = new TreeMap<>(replicas.files.deleted);
+    stored.putAll(replicas.files.running);
+    stored.keySet().removeIf(metadata.groups()::containsKey);
+    for (Map.Entry<Long, String> group : stored.entrySet()) {
+      Replica replica = replicas.open.get(group.getKey());
+      Membership members = replica == null ? Membership.ofVoters(List.of(server.settings().self)) : replica.status().membership();
+      if (!members.voters().isEmpty()) {
+        change.addGroups(GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
+        return true;
+      }
+      replicas.delete(group.getKey()); // It has received nothing yet.
     }
-    return GroupMove.adopt(group.build(), members);
+    return false;
+  }
+
+  /** If the name has another group by now, the forgotten one counts as deleted. Its leader reports any later epoch. */
+  private GroupRecord forgotten(Metadata metadata, long id, String name) {
+    boolean isDeleted = replicas.files.deleted.containsKey(id) || metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
+    log.warn("{}: the metadata has lost the group {} (g{}); recording it again{}", server.name(), name, id, isDeleted ? " as deleted" : "");
+    GroupRecord.Builder group = GroupRecord.newBuilder().setId(id).setName(name).setTimeline(NewGroups.firstTimeline(id));
+    return isDeleted ? group.setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis()).build() : group.build();
   }
 }

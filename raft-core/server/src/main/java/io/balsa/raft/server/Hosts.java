@@ -57,6 +57,11 @@ final class Hosts {
     return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
   }
 
+  /** Returns the id of the client's cluster; 0 until it has met one. */
+  long cluster() {
+    return cluster.get();
+  }
+
   /** Returns the endpoints, beginning with that of the local server and the seeds. */
   synchronized Set<String> known() {
     Set<String> all = new LinkedHashSet<>();

@@ -15,10 +15,11 @@ import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
  * The hosts and groups of a cluster, as its metadata group has recorded them (decision 77). Immutable.
  *
  * @param version the number of changes so far
+ * @param administered the version after the last change by an administrator
  * @param replicas the wanted number of voters in each group
  */
-record Metadata(long version, int replicas, SortedMap<String, HostRecord> hosts, SortedMap<Long, GroupRecord> groups) {
-  static final Metadata EMPTY = new Metadata(0, 0, new TreeMap<>(), new TreeMap<>());
+record Metadata(long version, long administered, int replicas, SortedMap<String, HostRecord> hosts, SortedMap<Long, GroupRecord> groups) {
+  static final Metadata EMPTY = new Metadata(0, 0, 0, new TreeMap<>(), new TreeMap<>());
 
   /** The metadata group has a record like any other. All hosts outside its places are its learners. */
   static final long GROUP = 0;
@@ -40,7 +41,7 @@ record Metadata(long version, int replicas, SortedMap<String, HostRecord> hosts,
   }
 
   MetadataChange toSnapshot() {
-    return change().setReplicas(replicas).addAllHosts(hosts.values()).addAllGroups(groups.values()).build();
+    return change().setAdministered(administered).setReplicas(replicas).addAllHosts(hosts.values()).addAllGroups(groups.values()).build();
   }
 
   /** Returns an empty change, which takes effect only on this state. */
@@ -58,7 +59,7 @@ record Metadata(long version, int replicas, SortedMap<String, HostRecord> hosts,
     change.getRemovedHostsList().forEach(newHosts::remove);
     SortedMap<Long, GroupRecord> newGroups = new TreeMap<>(groups);
     change.getGroupsList().forEach(group -> newGroups.put(group.getId(), group));
-    return new Metadata(newVersion, change.getReplicas() == 0 ? replicas : change.getReplicas(), newHosts, newGroups);
+    return new Metadata(newVersion, Math.max(administered, change.getAdministered()), change.getReplicas() == 0 ? replicas : change.getReplicas(), newHosts, newGroups);
   }
 
   List<String> endpoints() {

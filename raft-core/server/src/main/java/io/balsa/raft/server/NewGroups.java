@@ -43,11 +43,15 @@ final class NewGroups {
     return placement.forNewGroup().map(places -> {
       // One host restores the group, so that the hosts needn't agree on what the archive contains.
       List<String> voters = restoreMillis.isPresent() ? places.subList(0, 1) : places;
-      GroupTag tag = GroupTag.newBuilder().setTimeline("g" + id).setHistory("g" + id).build();
+      GroupTag tag = GroupTag.newBuilder().setTimeline(firstTimeline(id)).setHistory(firstTimeline(id)).build();
       GroupRecord.Builder group = GroupRecord.newBuilder().setId(id).setName(name).setTimeline(tag.getTimeline()).setFirstMembership(Protobuf.wrap(firstMembership(voters, tag).encode()));
       restoreMillis.ifPresent(group::setRestoreMillis);
       return Placement.withPlaces(group.build(), places);
     });
+  }
+
+  static String firstTimeline(long group) {
+    return "g" + group;
   }
 
   private Membership firstMembership(List<String> voters, GroupTag tag) {

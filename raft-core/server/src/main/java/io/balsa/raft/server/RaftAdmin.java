@@ -1,39 +1,41 @@
 package io.balsa.raft.server;
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicReference;
-import io.balsa.raft.model.Bytes;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.stream.Collectors;
-import java.util.Comparator;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.time.Instant;
-import java.util.LinkedHashMap;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import java.util.Objects;
-import io.balsa.raft.Outcome;
-import io.balsa.raft.spi.RaftRuntime;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
+import io.balsa.raft.Outcome;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.server.wire.ClientWire.Kind;
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
-import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages the hosts and groups of a cluster. Thread-safe. A remote client needs {@link RaftServer.Builder#allowAdministration},
@@ -62,15 +64,21 @@ public final class RaftAdmin {
   /**
    * Makes a new cluster of the hosts in a server's seeds, which must all run. Call this method once, as a step of the
    * installation, and <b>not at each start</b>: if these hosts lost their disks, they would become a second, empty cluster. Has no
-   * effect if a host that answers already belongs to a cluster.
+   * effect if a host that answers, or this client, already belongs to a cluster.
    */
   public void bootstrap() {
-    repeat(client.timeout(), () -> observe().reports().isEmpty() ? sendToAny(AdminRequest.newBuilder().setBootstrap(true)) : "");
+    repeat(client.timeout(), () -> observe(false).reports().isEmpty() ? bootstrapOnce() : "");
+  }
+
+  private String bootstrapOnce() {
+    return client.hosts.cluster() == 0
+        ? sendToAny(client.hosts.known(), AdminRequest.newBuilder().setBootstrap(true))
+        : "no host of this client's cluster " + HostIdentity.format(client.hosts.cluster()) + " answers. To replace that cluster, use a new client";
   }
 
   /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
   public ClusterStatus status() {
-    return observe().toStatus();
+    return observe(true).toStatus();
   }
 
   /** Waits until the cluster {@linkplain ClusterStatus#isReady is ready}, for example between two restarts. Logs its progress. */
@@ -152,7 +160,7 @@ public final class RaftAdmin {
    */
   public SortedSet<String> recover(Collection<String> lost) {
     SortedSet<String> recovered = new TreeSet<>();
-    repeat(client.timeout(), () -> recoverOnce(new Recovery(observe(), Set.copyOf(lost)), recovered));
+    repeat(client.timeout(), () -> recoverOnce(new Recovery(observe(true), Set.copyOf(lost)), recovered));
     execute(AdminRequest.newBuilder().setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
     return recovered;
   }
@@ -167,7 +175,7 @@ public final class RaftAdmin {
     long epoch = recovery.view().copies(Metadata.GROUP).stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
     Stream<String> unreported =
         metadata.hosts().values().stream()
-            .filter(host -> recovery.view().reports().containsKey(host.getName()) && host.getEpoch() < epoch)
+            .filter(host -> !recovery.lost().contains(host.getName()) && host.getEpoch() < epoch)
             .map(host -> host.getName() + " hasn't reported its groups yet");
     Stream<String> groups = metadata.live().stream().filter(group -> group.getId() != Metadata.GROUP).map(group -> recoverGroup(recovery, group.getId(), group.getName(), recovered));
     return Stream.concat(unreported, groups).filter(reason -> !reason.isEmpty()).collect(Collectors.joining("; "));
@@ -189,30 +197,37 @@ public final class RaftAdmin {
   /** Returns the metadata after a linearizable read. */
   private Metadata current() {
     AtomicReference<Metadata> metadata = new AtomicReference<>(Metadata.EMPTY);
-    repeat(client.timeout(), () -> {
-      ClusterView view = observe();
+    repeatOnCurrent(view -> {
       metadata.set(view.metadata());
-      return view.isCurrent() ? "" : "the metadata group has no leader that answers: " + view.problems();
+      return "";
     });
     return Objects.requireNonNull(metadata.get());
   }
 
-  /** Asks all known hosts, and then those that their metadata names. */
-  private ClusterView observe() {
+  /** The report also tells the client its cluster, so that no other one executes a request. */
+  private void repeatOnCurrent(Function<ClusterView, String> attempt) {
+    repeat(client.timeout(), () -> {
+      ClusterView view = observe(false);
+      return view.current().isEmpty() ? "the metadata group has no leader that answers: " + view.problems() : attempt.apply(view);
+    });
+  }
+
+  /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
+  private ClusterView observe(boolean isComplete) {
     ClusterView view = new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>());
     Set<String> asked = new HashSet<>();
     Set<String> next = client.hosts.known();
     while (!next.isEmpty()) {
       Map<String, CompletableFuture<Outcome<Bytes>>> answers = new LinkedHashMap<>();
-      next.forEach(endpoint -> answers.put(endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(true))));
+      next.forEach(endpoint -> answers.put(endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
       answers.forEach((endpoint, answer) -> collect(view, endpoint, answer));
       asked.addAll(next);
       next = new TreeSet<>(view.metadata().endpoints());
       next.removeAll(asked);
     }
-if (view.isCurrent()) {
-client.hosts.learn(view.metadata().endpoints());
-}
+if (!view.current().isEmpty()) {
+      client.hosts.learn(view.metadata().endpoints());
+    }
     return view;
   }
 
@@ -235,13 +250,12 @@ client.hosts.learn(view.metadata().endpoints());
   }
 
   private void execute(AdminRequest.Builder request) {
-    var unused = current(); // Tells the client its cluster, so that no other one executes the request.
-    repeat(client.timeout(), () -> sendToAny(request));
+    repeatOnCurrent(view -> sendToAny(view.current(), request.setVersion(view.metadata().version())));
   }
 
-  private String sendToAny(AdminRequest.Builder request) {
+  private String sendToAny(Collection<String> endpoints, AdminRequest.Builder request) {
     List<String> obstacles = new ArrayList<>();
-    for (String endpoint : client.hosts.known()) {
+    for (String endpoint : endpoints) {
       String obstacle = send(endpoint, request);
       if (obstacle.isEmpty()) {
         return "";

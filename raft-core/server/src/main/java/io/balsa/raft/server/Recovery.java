@@ -40,7 +40,7 @@ record Recovery(ClusterView view, Set<String> lost) {
     List<Copy> current = all.stream().filter(copy -> copy.report().getEpoch() == epoch).toList();
     if (current.stream().anyMatch(copy -> copy.report().getReady())) {
       // The metadata tells all other replicas when they are left behind.
-      return all.stream().filter(copy -> group == Metadata.GROUP && copy.report().getEpoch() < epoch).findFirst()
+      return view.leftBehind().stream().filter(copy -> group == Metadata.GROUP).findFirst()
           .<Step>map(old -> new Send(old.host(), AdminRequest.newBuilder().setDiscard(replica(old))))
           .orElseGet(Done::new);
     } else if (current.stream().anyMatch(copy -> !copy.report().getLeader().isEmpty())) {
@@ -54,7 +54,7 @@ record Recovery(ClusterView view, Set<String> lost) {
 
   private Step recoverFrom(Copy survivor, List<Copy> copies, String name) {
     Membership members = survivor.membership();
-    Set<String> withData = copies.stream().map(Copy::host).collect(Collectors.toSet());
+    Set<String> withData = copies.stream().filter(copy -> copy.isVoterIn(members)).map(Copy::host).collect(Collectors.toSet());
     List<String> unexcused =
         members.members().stream()
             .filter(id -> members.isVoter(id) || !view.reports().containsKey(id.value()))
@@ -64,12 +64,17 @@ record Recovery(ClusterView view, Set<String> lost) {
     if (!unexcused.isEmpty()) {
       return new Wait(unexcused + " show no data of " + name + ". Start them with their data, or name them as lost");
     }
-    // A witness with a longer log denies its vote.
-    Predicate<NodeId> votes = id -> copies.stream().anyMatch(copy -> copy.host().equals(id.value()) && copy.last().compareTo(survivor.last()) <= 0);
-    if (isMajority(members.voters(), votes) && (!members.isJoint() || isMajority(members.outgoingVoters(), votes))) {
+    if (copies.stream().anyMatch(candidate -> canBeElected(candidate, copies))) {
       return new Wait("a majority of " + name + " has its data, but elects no leader. See the logs of " + members.voters());
     }
     return new Send(survivor.host(), AdminRequest.newBuilder().setRecover(replica(survivor)));
+  }
+
+  /** A replica with a longer log denies its vote, also if it is a witness. */
+  private static boolean canBeElected(Copy candidate, List<Copy> copies) {
+    Membership members = candidate.membership();
+    Predicate<NodeId> votes = id -> copies.stream().anyMatch(copy -> copy.host().equals(id.value()) && copy.isVoterIn(members) && copy.last().compareTo(candidate.last()) <= 0);
+    return !isWitness(candidate) && candidate.isVoterIn(members) && isMajority(members.voters(), votes) && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));
   }
 
   private static boolean isWitness(Copy copy) {
@@ -81,6 +86,6 @@ record Recovery(ClusterView view, Set<String> lost) {
   }
 
   private static AdminRequest.Replica.Builder replica(Copy copy) {
-    return AdminRequest.Replica.newBuilder().setHost(copy.host()).setGroup(copy.report().getGroup()).setEpoch(copy.report().getEpoch());
+    return AdminRequest.Replica.newBuilder().setHost(copy.host()).setGroup(copy.report().getGroup()).setEpoch(copy.report().getEpoch()).setReportedNanos(copy.source().getNanos());
   }
 }

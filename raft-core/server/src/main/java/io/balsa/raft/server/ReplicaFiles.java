@@ -17,7 +17,7 @@ final class ReplicaFiles {
    *   log/, snapshots/   the stores
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
-   *   deleted/ID         the same for a deleted group, whose data is kept for a while
+   *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
    *   superseded/        see SupersededReplicas
    */
   private static final String RUNNING = "groups";

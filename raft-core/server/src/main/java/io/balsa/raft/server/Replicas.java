@@ -100,14 +100,15 @@ final class Replicas {
 
   /** Opens a replica, unless it is open or has failed. It begins the group if its directory is one of the first voters. */
   void ensureOpen(GroupRecord group) {
-    Membership first = group.getFirstMembership().isEmpty() ? Membership.NONE : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
     GroupId id = GroupId.of(group.getId());
     Replica replica = open.get(group.getId());
     // A crash between the mark and the first write leaves a replica that has never been used.
     boolean isUnused = replica == null || (replica.isRunning() && replica.status().term() == 0 && replica.status().membership().voters().isEmpty());
-    if (!isUnused || failures.containsKey(group.getId())) {
+    // Clients find a replica by its name, so the former group of this name must stop first.
+    if (!isUnused || failures.containsKey(group.getId()) || (!files.running.containsKey(group.getId()) && files.running.containsValue(group.getName()))) {
       return;
     }
+    Membership first = group.getFirstMembership().isEmpty() ? Membership.NONE : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
     Membership initial = ifFirstVoter(id, first);
     if (replica == null || !initial.voters().isEmpty()) {
       close(group.getId());
@@ -126,6 +127,7 @@ final class Replicas {
 
   private boolean tryRestore(GroupRecord group, Membership first) {
     GroupId id = GroupId.of(group.getId());
+    files.markDeleted(group.getId(), group.getName()); // A restart must not open a part of the data, and a purge must find it.
     return attempt(group.getId(), group.getName(), "restore", () ->
         host.useStores(id, (store, snapshots) -> {
           if (store.open(id).isEmpty()) {
@@ -222,6 +224,7 @@ return Optional.empty();
   void close(long group) {
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
     open.remove(group);
+    failures.remove(group);
   }
 
   /** Deletes a replica that its group no longer needs. */
@@ -229,7 +232,6 @@ return Optional.empty();
     close(group);
     host.deleteGroup(GroupId.of(group));
     files.forget(group);
-    failures.remove(group);
   }
 
   /** Deletes a replica whose history a recovery has replaced, and keeps a copy for a while. */

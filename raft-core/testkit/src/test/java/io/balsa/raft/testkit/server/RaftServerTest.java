@@ -1,31 +1,35 @@
 package io.balsa.raft.testkit.server;
-import io.balsa.raft.server.RaftClient;
-import org.junit.jupiter.api.AfterEach;
+
+import static io.balsa.raft.testkit.server.Servers.FIRST;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.server.ClusterStatus;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.util.function.Function;
-import java.util.HashMap;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.testkit.archive.MapStore;
+import io.balsa.raft.testkit.disk.MemoryDisk;
+import io.balsa.raft.testkit.world.Link;
+import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.balsa.raft.server.RaftAdmin;
-import io.balsa.raft.server.RaftServer;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import java.io.IOException;
-import io.balsa.raft.testkit.world.World;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.balsa.raft.testkit.archive.MapStore;
-
-import static io.balsa.raft.testkit.server.Servers.FIRST;
-import io.balsa.raft.testkit.world.Link;
 
 /** The life of a cluster, with the mistakes that operators make. */
 final class RaftServerTest {
@@ -309,6 +313,160 @@ final class RaftServerTest {
     assertThat(change).isCompletedWithValue(Bytes.ofLong(1001));
   }
 
+  @Test
+  void requestThatAHostExecutesLateDoesNotUndoALaterOne() {
+    servers.install();
+    servers.stallAgent("n1", 20 * World.SECOND);
+    servers.admin().setReplicas(1);
+    servers.server("n2").admin().setReplicas(3);
+
+    world.sleep(30 * World.SECOND);
+    assertThat(servers.admin().status().replicas()).isEqualTo(3);
+  }
+
+  @Test
+  void recoveryThatAHostReceivesLongAfterItsCallHasFailedIsRefused() {
+    servers.install();
+    servers.crash("n2", "n3");
+    servers.stallAgent("n1", 50 * World.SECOND);
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3"))).hasMessageContaining("not finished");
+
+    servers.network.cut(LinkSets.between(List.of("n1"), List.of("n2", "n3")), 30 * World.SECOND);
+    Stream.of("n2", "n3").forEach(servers::start);
+    servers.server("n2").admin().setReplicas(5);
+    world.sleep(30 * World.SECOND);
+    servers.awaitReady();
+    assertThat(servers.admin().status().replicas()).isEqualTo(5);
+  }
+
+  @Test
+  void clientThatKnowsAClusterNeverBootstrapsAnother() {
+    servers.seeds = "n1=n1";
+    servers.start("n1");
+    servers.admin().bootstrap();
+    servers.wipe("n1");
+
+    assertThatThrownBy(() -> servers.admin().bootstrap()).hasMessageContaining("new client");
+    assertThat(servers.server("n1").identity().cluster()).isZero();
+  }
+
+  @Test
+  void groupsThatARecoveryOfTheMetadataHasLostAreRecordedAgain() {
+    servers.install();
+    servers.crash("n3");
+    Stream.of("new", "old").forEach(servers.admin()::createGroup);
+    Stream.of("new", "old").forEach(group -> servers.add(group, 7));
+    servers.admin().deleteGroup("old");
+    world.sleep(World.SECOND);
+    recoverAlone("n3", "n1", "n2");
+
+    Stream.of("n1", "n2").forEach(servers::start);
+    servers.admin().recover(List.of());
+    servers.awaitReady();
+    servers.admin().undeleteGroup("old");
+    assertThat(Stream.of("new", "old").map(group -> servers.add(group, 0))).containsOnly(7L);
+  }
+
+  @Test
+  void statusShowsAHostThatARecoveryHasLeftBehind() {
+    servers.settings = (host, builder) -> builder.replicas(1);
+    servers.install();
+    String voter = places(servers.admin().status(), "balsa.metadata").get(0);
+    List<String> learners = FIRST.stream().filter(host -> !host.equals(voter)).toList();
+    servers.crash(voter, learners.get(1));
+    assertThatThrownBy(() -> servers.admin().recover(List.of(voter, learners.get(1)))).hasMessageContaining("not finished");
+
+    servers.start(learners.get(1));
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.admin().status().pending()).anyMatch(line -> line.startsWith(learners.get(1)) && line.contains("call recover"));
+  }
+
+  @Test
+  void idleFormerMajorityKeepsRunningWhenItMeetsARecoveredReplica() {
+    servers.install();
+    world.sleep(15 * World.SECOND);
+    servers.network.cut(LinkSets.between(List.of("client", "n3"), List.of("n1", "n2")), World.FOREVER);
+    servers.admin().recover(List.of("n1", "n2"));
+
+    servers.network.healAll();
+    world.sleep(5 * World.SECOND);
+    assertThat(FIRST).noneMatch(host -> servers.server(host).stopped().isDone());
+  }
+
+  @Test
+  void statusShowsTwoRecoveriesThatIgnoreEachOther() {
+    servers.install();
+    recoverAlone("n1", "n2", "n3");
+    recoverAlone("n2", "n1", "n3");
+    Stream.of("n1", "n3").forEach(servers::start);
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.admin().status().pending()).anyMatch(line -> line.contains("[n1] and [n2] follow different recoveries"));
+
+    servers.wipe("n1", "n3");
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void earlierDirectoriesOfAMajorityCountAsLost() {
+    servers.install();
+    Map<String, MemoryDisk> earlier = new TreeMap<>();
+    for (String host : List.of("n2", "n3")) {
+      servers.crash(host);
+      earlier.put(host, servers.disk(host).copy());
+      servers.wipe(host);
+      servers.awaitReady();
+    }
+    servers.add("a", 1);
+    earlier.forEach((host, files) -> servers.disk(host).restore(files));
+    world.sleep(5 * World.SECOND);
+    Stream.of("n2", "n3").forEach(servers::start);
+
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.awaitReady();
+    assertThat(servers.add("a", 0)).isEqualTo(1001);
+  }
+
+  @Test
+  void statusTellsWhyAHostCannotLeave() {
+    servers.settings = (host, builder) -> builder.hosts(servers.seeds);
+    servers.install();
+    servers.settings = (host, builder) -> builder.hosts("n1=n1,n2=n2");
+    servers.crash("n1", "n2", "n3");
+    FIRST.forEach(servers::start);
+    world.sleep(10 * World.SECOND);
+    assertThat(servers.admin().status().pending()).singleElement().asString().contains("lower the number of replicas");
+
+    servers.admin().setReplicas(2);
+    servers.awaitReady();
+  }
+
+  @Test
+  void hostWithAnOlderVersionRefusesToRestoreAGroup() {
+    Map<String, Archive> archives = new HashMap<>();
+    servers.settings = (host, builder) -> builder.archive(name -> archives.computeIfAbsent(name, any -> new Archive(new MapStore(), Optional.empty())), ArchiverConfig.DEFAULT);
+    servers.upgraded = FIRST;
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    servers.upgraded = List.of();
+    servers.wipe("n1", "n2", "n3");
+
+    RaftAdmin admin = servers.connect("n1").admin();
+    admin.bootstrap();
+    admin.restoreGroup("a", Instant.MAX);
+    world.sleep(10 * World.SECOND);
+    assertThat(admin.status().pending()).anyMatch(line -> line.contains("can't restore") && line.contains("version 2"));
+  }
+
+  /** Stops the lost hosts, restarts the survivor, and recovers it. */
+  private void recoverAlone(String survivor, String... lost) {
+    world.sleep(World.SECOND);
+    servers.crash(lost);
+    servers.crash(survivor);
+    servers.start(survivor);
+    assertThat(servers.admin().recover(List.of(lost))).contains("balsa.metadata");
+  }
+
   private void addHosts(String... hosts) {
     for (String host : hosts) {
       servers.start(host);
@@ -330,3 +488,4 @@ final class RaftServerTest {
     return status.groups().stream().filter(each -> each.name().equals(group)).findAny().orElseThrow().places();
   }
 }
+

@@ -51,6 +51,7 @@ final class Servers {
   final SimNetwork network;
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
   String seeds = "n1=n1,n2=n2,n3=n3";
+  List<String> upgraded = List.of();
 
   private final Map<String, SimDisk> disks = new TreeMap<>();
   private final Map<String, SimProcess> processes = new TreeMap<>();
@@ -59,7 +60,17 @@ final class Servers {
 
   /** Adds its commands. */
   static final class Counter implements StateMachine<Bytes> {
+    private final int version;
     private long value;
+
+    Counter(int version) {
+      this.version = version;
+    }
+
+    @Override
+    public int version() {
+      return version;
+    }
 
     @Override
     public Bytes apply(EntryId id, Bytes command) {
@@ -101,15 +112,16 @@ final class Servers {
     SimProcess process = world.newProcess(host);
     processes.put(host, process);
     Disk files = disk(host).mount(process);
+    int version = upgraded.contains(host) ? 2 : 0;
     RaftServer.Builder builder =
         RaftServer.builder(host, DATA, seeds + "," + host + "=" + host)
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10))
             .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
-            .groups((name, directory) -> new Counter())
+            .groups((name, directory) -> new Counter(version))
             .allowAdministration(certificate -> true);
-    GROUPS.forEach(group -> builder.group(group, directory -> new Counter()));
+    GROUPS.forEach(group -> builder.group(group, directory -> new Counter(version)));
     settings.accept(host, builder);
     servers.put(host, world.join(CompletableFuture.supplyAsync(builder::start, process::spawn)));
     return server(host);
@@ -117,6 +129,11 @@ final class Servers {
 
   RaftServer server(String host) {
     return Objects.requireNonNull(servers.get(host));
+  }
+
+  /** Delays all that a host does for administrators and for the metadata, while its replicas continue. */
+  void stallAgent(String host, long nanos) {
+    Objects.requireNonNull(processes.get(host)).stall("balsa-agent", nanos);
   }
 
   SimDisk disk(String host) {
@@ -195,7 +212,7 @@ final class Servers {
             .logStore(FileLogStore.on(files, copy.resolve("log"), 1 << 20))
             .snapshotStore(snapshots)
             .start()) {
-      Counter counter = new Counter();
+      Counter counter = new Counter(0);
       RaftNode<?> node = alone.openGroup(group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
       return world.join(node.query(ReadMode.LOCAL, () -> counter.value));
     }
