@@ -36,7 +36,8 @@ import picocli.CommandLine.Spec;
           + " always produces the same events. Half of the seeds also encode and decode messages"
           + " with the real wire codec. A batch continues after a failure.",
       "",
-      "With --store, runs whole members of the store with clients and an operator.",
+      "With --store, runs whole members of the store with clients and an operator. With --cluster,"
+          + " runs two clusters of the library's servers with a careless operator.",
       "",
       "With --bug, plants a bug and searches for the first seed that detects it."
     },
@@ -78,6 +79,9 @@ public final class SimulateMain implements Callable<Integer> {
 
   @Option(names = "--store", description = "Run whole members of the store: --workload store.")
   private boolean store;
+
+  @Option(names = "--cluster", description = "Run two clusters of servers: --workload cluster.")
+  private boolean cluster;
 
   @Option(
       names = "--bug",
@@ -187,7 +191,8 @@ public final class SimulateMain implements Callable<Integer> {
     rejectIf(
         seed != null && (seeds != null || first != null),
         "--seed can't be combined with --seeds or --first");
-    rejectIf(store && workload != null, "--store can't be combined with --workload");
+    rejectTogether("--store", "--workload", "--cluster");
+    rejectTogether("--cluster", "--workload");
     rejectIf(trace && seed == null, "--trace requires --seed");
     rejectIf(
         history != null && (seed == null || selectedWorkload() != Workload.REGISTER),
@@ -218,8 +223,8 @@ public final class SimulateMain implements Callable<Integer> {
   /** Returns the limits of the runs, which each of the workloads must support. */
   private RunScope scope(List<Workload> workloads, long firstSeed) {
     rejectIf(
-        majorityStart && workloads.contains(Workload.STORE),
-        "--majority-start doesn't apply to the store");
+        majorityStart && (workloads.contains(Workload.STORE) || workloads.contains(Workload.CLUSTER)),
+        "--majority-start doesn't apply to the store or to servers");
     RunScope scope =
         new RunScope(
             seconds == null ? RunScope.FULL.faults() : Duration.ofSeconds(seconds),
@@ -235,11 +240,12 @@ public final class SimulateMain implements Callable<Integer> {
   }
 
   private boolean hasWorkload() {
-    return store || workload != null;
+    return store || cluster || workload != null;
   }
 
   private Workload selectedWorkload() {
-    return store ? Workload.STORE : Optional.ofNullable(workload).orElse(Workload.REGISTER);
+    Workload named = Optional.ofNullable(workload).orElse(Workload.REGISTER);
+    return store ? Workload.STORE : cluster ? Workload.CLUSTER : named;
   }
 
   private Seeds selectedSeeds(long defaultFirst, long defaultCount) {

@@ -1,6 +1,7 @@
 package io.balsa.examples.simulate;
 
 import io.balsa.kv.simulator.StoreSeeds;
+import io.balsa.raft.testkit.cluster.ClusterSeeds;
 import io.balsa.raft.testkit.simulator.RegisterMap;
 import io.balsa.raft.testkit.simulator.SeedRunner;
 import io.balsa.raft.testkit.simulator.SessionWorkload;
@@ -19,10 +20,8 @@ enum Workload implements Supplier<SeedRunner> {
   SESSION,
   /** Registers, and always further groups on the same hosts. */
   GROUPS,
-  /** Registers, and always a group with replicated locks. */
-  LOCKS,
-  /** Registers, and always a group with clients that aren't members. */
-  CLIENTS,
+  /** Two clusters of servers, with clients, locks and a careless operator. */
+  CLUSTER,
   /** Whole members of the store. */
   STORE;
 
@@ -35,7 +34,8 @@ enum Workload implements Supplier<SeedRunner> {
     return switch (this) {
       case REGISTER -> library(SimOptions.DEFAULT);
       case SESSION -> library(SimOptions.of(SessionWorkload.SUBJECT));
-      case GROUPS, LOCKS, CLIENTS -> library(SimOptions.of(RegisterMap.always(toString())));
+      case GROUPS -> library(SimOptions.of(RegisterMap.always(toString())));
+      case CLUSTER -> new ClusterSeeds();
       case STORE -> new StoreSeeds();
     };
   }
@@ -49,7 +49,7 @@ enum Workload implements Supplier<SeedRunner> {
     return new Replay(
         switch (this) {
           case REGISTER -> "";
-          case STORE -> "--store ";
+          case CLUSTER, STORE -> "--" + this + " ";
           default -> "--workload " + this + " ";
         });
   }

@@ -70,7 +70,7 @@ public final class RegisterMap implements StateMachine<Long> {
     }
   }
 
-  /** Like {@link #SUBJECT}, but all runs have the feature "groups", "locks" or "clients", instead of a few. */
+  /** Like {@link #SUBJECT}, but all runs have a feature such as "groups", instead of a few. */
   public static SimWorkload<RegisterMap> always(String feature) {
     return new Subject(feature);
   }

@@ -12,7 +12,7 @@ public record SimEndpoints(SimNetwork network, SimProcess process) implements Tr
     return new SimTransport(network, process, self) {
       @Override
       protected @Nullable String hostOf(NodeId peer) {
-        return endpoint(peer).orElse(null);
+        return locate(peer);
       }
     };
   }

@@ -3,11 +3,12 @@ package io.balsa.raft.testkit.world;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.spi.Transport;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +21,8 @@ public class SimTransport implements Transport {
   private final NodeId self;
   private final boolean hasIoThread;
   private final boolean reportsFailures;
-  private final Map<NodeId, String> endpoints = new HashMap<>();
-  
+  private final Map<NodeId, String> endpoints = new TreeMap<>();
+  private final Map<NodeId, String> callers = new TreeMap<>();
   private @Nullable Inbound inbound;
   @Nullable ClientHandler clients;
 
@@ -36,6 +37,20 @@ public class SimTransport implements Transport {
   /** Returns the host of a peer, or null if it is unknown. By default, hosts are named after their nodes. */
   protected @Nullable String hostOf(NodeId peer) {
     return peer.value();
+  }
+
+  /** Like the Netty transport, also tries the address from which a peer has called, and asks the others about an unknown peer. */
+  final @Nullable String locate(NodeId peer) {
+    String known = endpoint(peer).or(() -> askPeersFor(peer)).orElse(null);
+    return known == null || listener(known, peer) != null ? known : callers.getOrDefault(peer, known);
+  }
+
+  private Optional<String> askPeersFor(NodeId unknown) {
+    return endpoints.entrySet().stream()
+        .filter(peer -> !network.isCut(process.host(), peer.getValue()))
+        .flatMap(peer -> Stream.ofNullable(listener(peer.getValue(), peer.getKey())))
+        .flatMap(peer -> peer.endpoint(unknown).stream())
+        .findFirst();
   }
 
   /** Called for each message that isn't reported as discarded, and may therefore arrive at any time. */
@@ -123,6 +138,7 @@ public class SimTransport implements Transport {
   private void arrive(String host, NodeId to, GroupMessage message) {
     SimTransport peer = listener(host, to);
     if (peer != null) {
+      peer.callers.put(self, process.host());
       peer.process.io.executeNow(() -> peer.ifOpen(raft -> peer.receive(raft, self, message)));
     }
   }

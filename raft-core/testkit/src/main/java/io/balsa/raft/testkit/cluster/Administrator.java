@@ -1,0 +1,165 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Changes a cluster at random, without waiting for it or for other administrators. */
+final class Administrator {
+  private final Datacenter center;
+  private final Client client;
+  private final Site site;
+  private final Mistakes mistakes;
+  private final List<Runnable> actions = new ArrayList<>();
+  private boolean isIdle = true;
+
+  Administrator(Datacenter center, Client client, Mistakes mistakes) {
+    this.center = center;
+    this.client = client;
+    this.site = client.site;
+    this.mistakes = mistakes;
+    actions.add(client::status);
+    offer("scaling", 0.8, this::addHost, this::addHost, this::removeHost);
+    offer("new-endpoints", 0.25, this::moveHost);
+    offer("replica-changes", 0.3, this::setReplicas);
+    offer("group-changes", 0.5, this::changeGroup, this::changeGroup);
+    offer("upgrades", 0.4, this::upgrade, this::upgrade);
+    offer("repeated-bootstraps", 0.3, this::bootstrapAgain);
+    offer("disasters", 0.25, this::loseHosts);
+    offer("false-claims", 0.2, this::claimLoss);
+  }
+
+  private void offer(String name, double share, Runnable... offered) {
+    if (center.world.isEnabled(name, share)) {
+      actions.addAll(List.of(offered));
+    }
+  }
+
+  boolean isIdle() {
+    return isIdle;
+  }
+
+  void act() {
+    if (isIdle) {
+      isIdle = false;
+      Runnable action = center.pick(actions);
+      client.process.spawn(
+          () -> {
+            action.run();
+            isIdle = true;
+          });
+    }
+  }
+
+  private void addHost() {
+    Host host = center.pick(site.hosts);
+    if (site.wanted.isEmpty()) {
+      client.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint));
+    } else {
+      rollOut(site.hosts.stream().filter(each -> each == host || site.wanted.contains(each)).toList());
+    }
+  }
+
+  private void removeHost() {
+    Host host = center.pick(site.hosts);
+    site.damage.hasRemovedHosts = true;
+    if (site.wanted.isEmpty()) {
+      client.attempt("remove " + host.name, admin -> admin.removeHost(host.name));
+    } else if (site.wanted.size() > 3) {
+      rollOut(site.wanted.stream().filter(each -> each != host).toList());
+    }
+  }
+
+  /** Changes the configuration, and restarts only some hosts. */
+  private void rollOut(List<Host> wanted) {
+    center.note(client.process, "configures the hosts " + wanted);
+    site.damage.hasRemovedHosts = true;
+    site.wanted = wanted;
+    center.some(site.hosts).forEach(Administrator::restart);
+  }
+
+  /** Moves only one host, so that the others can still find each other. */
+  private void moveHost() {
+    Host host = center.pick(site.hosts);
+    if (site.wanted.isEmpty() && site.damage.toleratesLoss() && mistakes.isInPlace(host) && site.hosts.stream().allMatch(each -> each.endpoint.equals(each.toString()))) {
+      host.moveTo(host + "x");
+      site.damage.onLoss(host.name);
+      client.attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint));
+    }
+  }
+
+  private void setReplicas() {
+    int count = center.random.nextInt(1, 6);
+    site.damage.risk(() -> !Client.isUnknown(client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
+  }
+
+  private void changeGroup() {
+    String name = center.pick(GroupCalls.NAMES);
+    if (site.groups.mayExist(name) && center.oneIn(2)) {
+      site.groups.delete(client, name);
+    }
+    switch (center.random.nextInt(site.hasArchive ? 5 : 3)) {
+      case 0 -> site.groups.undelete(client, name);
+      case 1, 2 -> site.groups.create(client, name);
+      case 3 -> site.groups.restore(client, name, Instant.MAX);
+      default -> site.groups.restore(client, name, Instant.ofEpochMilli(client.process.currentTimeMillis() - center.random.nextInt(5_000)));
+    }
+  }
+
+  /** Upgrades some hosts, or the present ones. The others can be added with the old version. */
+  private void upgrade() {
+    site.release = 2;
+    List<Host> hosts = center.oneIn(2) ? center.some(site.hosts) : client.status().hosts().stream().map(host -> site.host(host.name())).toList();
+    for (Host host : hosts) {
+      if (host.version < site.release) {
+        host.version = site.release;
+        restart(host);
+      }
+    }
+  }
+
+  private static void restart(Host host) {
+    host.process().ifPresent(SimProcess::crash);
+  }
+
+  /** A new client can't know that a cluster exists. */
+  private void bootstrapAgain() {
+    if (center.oneIn(2) && site.wanted.isEmpty()) {
+      site.hasRepeatedBootstrap = true;
+      Client script = new Client(center, site, "script");
+      CompletableFuture<String> done = CompletableFuture.supplyAsync(() -> script.attempt("bootstrap", RaftAdmin::bootstrap), script.process::spawn);
+      center.world.join(done);
+      script.process.crash();
+    } else {
+      client.attempt("bootstrap", RaftAdmin::bootstrap);
+    }
+  }
+
+  /** Destroys disks, and says so. */
+  private void loseHosts() {
+    List<Host> lost = center.some(site.hosts).stream().filter(mistakes::isInPlace).toList();
+    if (site.damage.recoveries < 2 && lost.size() < site.hosts.size()) {
+      lost.forEach(mistakes::destroy);
+      client.recover(lost.stream().map(host -> host.name).toList());
+    }
+  }
+
+  /** Names hosts as lost that only this administrator, or also the other hosts, can't reach. */
+  private void claimLoss() {
+    List<Host> named = center.some(site.hosts);
+    List<String> others = new ArrayList<>(List.of(client.process.host()));
+    if (center.oneIn(2)) {
+      site.hosts.stream().filter(host -> !named.contains(host)).forEach(host -> others.add(host.address));
+    }
+    if (site.damage.recoveries < 2) {
+      site.damage.maySplit = true;
+      center.network.cut(LinkSets.between(others, named.stream().map(host -> host.address).toList()), center.random.nextLong(25 * World.SECOND));
+      client.recover(named.stream().map(host -> host.name).toList());
+    }
+  }
+}

@@ -1,0 +1,128 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A state machine whose state is a hash chain of its commands. It shows each step to the {@link Histories}. */
+class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
+  final Histories histories;
+  final Host host;
+  final Directory directory;
+  final String name;
+  final long group;
+
+  Chain chain = Chain.EMPTY;
+
+  /** The state at the start of the last recovery of the site. */
+  Chain beforeRecovery = Chain.EMPTY;
+
+  /** The last time at which the node was known to hear a leader. */
+  long leaderHeardAt = -World.FOREVER;
+
+  /** Whether the replica was a voter in the newest membership of any replica when it was closed. */
+  boolean wasNeeded;
+
+  
+  private final SimProcess process;
+  private final int version;
+
+  /** Null while the server restores or recovers the group. */
+  private @Nullable RaftNode<?> node;
+
+  private boolean hasLeader;
+  private boolean isClosed;
+
+  /** @param state the state machine's directory, whose name is the id of the group */
+  ChainMachine(Histories histories, Host host, SimProcess process, String name, Path state) {
+    this.histories = histories;
+    this.host = host;
+    this.directory = host.directory;
+    this.process = process;
+    this.name = name;
+    this.group = Long.parseLong(String.valueOf(state.getFileName()));
+    this.version = host.version;
+  }
+
+  void attach(RaftNode<?> opened) {
+    process.checkAlive();
+    node = opened;
+    opened.addListener(status -> onLeader(status.leader().isPresent()));
+    histories.onOpen(this, directory.replicas.put(group, this));
+  }
+
+  private void onLeader(boolean isKnown) {
+    if (hasLeader && isRunning()) {
+      leaderHeardAt = process.world().now();
+    }
+    hasLeader = isKnown;
+  }
+
+  boolean isRunning() {
+    return node != null && !isClosed && process.isAlive();
+  }
+
+  NodeStatus status() {
+    return Objects.requireNonNull(node).status();
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public int requiredVersion(Bytes command) {
+    return Command.decode(command).version();
+  }
+
+  @Override
+  public Bytes apply(EntryId id, Bytes command) {
+    process.checkAlive();
+    chain = histories.onApply(this, Command.decode(command), id);
+    return Bytes.ofLong(chain.hash);
+  }
+
+  /** Returns the hash, and the number of the era in which this replica runs. */
+  @Override
+  public Bytes query(Bytes query) {
+    process.checkAlive();
+    return Bytes.wrap(ByteBuffer.allocate(16).putLong(chain.hash).putLong(histories.eraOf(this, 0).number).array());
+  }
+
+  @Override
+  public Snapshot capture() {
+    long hash = chain.hash;
+    return out -> out.writeLong(hash);
+  }
+
+  @Override
+  public void restore(SnapshotMeta meta, DataInputStream in) throws IOException {
+    process.checkAlive();
+    chain = histories.onRestore(this, in.readLong(), meta.last());
+  }
+
+  @Override
+  public void close() {
+    onLeader(false);
+    wasNeeded = isRunning() && histories.isNeeded(this);
+    isClosed = true;
+  }
+
+  @Override
+  public String toString() {
+    return "%s's replica of %s (g%d)".formatted(host, name, group);
+  }
+}

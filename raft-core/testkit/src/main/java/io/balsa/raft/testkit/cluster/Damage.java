@@ -1,0 +1,87 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.testkit.world.World;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+
+/** What the operator has done to the copies of a cluster. Tells whether the cluster has an excuse for needing a recovery. */
+final class Damage {
+  /** All hosts whose directories were ever replaced. */
+  final SortedSet<String> replaced = new TreeSet<>();
+
+  /** All hosts that a recovery has named as lost. */
+  final SortedSet<String> named = new TreeSet<>();
+
+  boolean mayHaveLostMajority;
+  boolean hasRemovedHosts;
+
+  /** Whether a host that was named as lost has kept its data, so that the former majority may continue. */
+  boolean maySplit;
+
+  int recoveries;
+
+  /** The time of the last replacement of a directory, or of the last recovery. */
+  long lastAt;
+
+  private final World world;
+  private final Map<String, Long> directories = new HashMap<>();
+
+  /** The hosts whose directories were replaced since the cluster was last ready. */
+  private final Set<String> refilling = new HashSet<>();
+
+  /** Whether a group may have fewer than three copies. */
+  private boolean isFragile = true;
+
+  private int riskyCalls;
+  private long changedAt;
+
+  Damage(World world) {
+    this.world = world;
+  }
+
+  /** Returns whether each group survives the loss of one more directory. */
+  boolean toleratesLoss() {
+    return !isFragile && refilling.isEmpty();
+  }
+
+  /** Records that a host of this cluster runs with this directory, at any site. */
+  void onDirectory(String host, long directory) {
+    Long before = directories.put(host, directory);
+    if (before != null && before != directory) {
+      onLoss(host);
+    }
+  }
+
+  void onLoss(String host) {
+    replaced.add(host);
+    refilling.add(host);
+    lastAt = world.now();
+    changedAt = world.now();
+    mayHaveLostMajority |= isFragile || refilling.size() > 1;
+  }
+
+  /** Runs a call that can leave a group with fewer copies. If its outcome is unknown, it may take effect at any later time. */
+  void risk(BooleanSupplier hasKnownOutcome) {
+    isFragile = true;
+    mayHaveLostMajority |= !refilling.isEmpty();
+    riskyCalls++;
+    if (hasKnownOutcome.getAsBoolean()) {
+      riskyCalls--;
+    }
+    changedAt = world.now();
+  }
+
+  /** Takes the cluster at its word, so that a status that is ready too early causes a loss without an excuse. */
+  void onStatus(ClusterStatus status, long askedAt) {
+    if (status.isReady() && askedAt > changedAt && riskyCalls == 0) {
+      refilling.clear();
+      isFragile = status.hosts().stream().anyMatch(ClusterStatus.Host::isWitness) || status.groups().stream().anyMatch(group -> !group.isDeleted() && group.places().size() < 3);
+    }
+  }
+}

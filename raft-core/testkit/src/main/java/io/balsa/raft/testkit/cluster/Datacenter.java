@@ -1,0 +1,121 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.testkit.invariant.PropertyViolation;
+import io.balsa.raft.testkit.world.ProcessKilled;
+import io.balsa.raft.testkit.world.SimNetwork;
+import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** What all parts of a run share. */
+final class Datacenter {
+  static final long ELECTION_NANOS = 750 * World.MILLI;
+
+  final World world;
+  final SplittableRandom random;
+  final SimNetwork network;
+  final RaftConfig config;
+  final Duration retention;
+  final Duration sessionTtl;
+  final List<Site> sites = new ArrayList<>();
+  final Histories histories = new Histories(this);
+
+  Datacenter(World world) {
+    this.world = world;
+    random = world.random("datacenter");
+    SimNetwork.Quality drawn = SimNetwork.Quality.random(world, World.MILLI);
+    network = new SimNetwork(world, new SimNetwork.Quality(drawn.delayNanos(), drawn.reorders(), drawn.drop() / 4, drawn.duplicate(), drawn.longDelay() / 4, drawn.longDelayNanos()));
+    retention = Duration.ofSeconds(world.isEnabled("short-retention", 0.5) ? 5 : 3_600);
+    sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
+    config =
+        RaftConfig.builder()
+            .electionTimeout(Duration.ofNanos(ELECTION_NANOS))
+            .heartbeatInterval(Duration.ofNanos(ELECTION_NANOS / 5))
+            .proposalTimeout(Duration.ofSeconds(3))
+            .readTimeout(Duration.ofSeconds(3))
+            .quiesceAfter(Duration.ofSeconds(world.isEnabled("quiescence", 0.75) ? 2 : 3_600))
+            .snapshotEveryEntries(world.isEnabled("snapshots", 0.5) ? 15 : 10_000)
+            .keepEntries(random.nextInt(6))
+            .build();
+    world.onLoggedFailure(this::checkLogged);
+  }
+
+  /** Only disks, archives, old versions and earlier directories may cause exceptions. */
+  private void checkLogged(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof IOException || cause instanceof InvalidConfigException || cause instanceof ProcessKilled  || Directory.isOutdated(cause)) {
+        return;
+      }
+    }
+    world.fail(failure);
+  }
+
+  List<Host> hosts() {
+    return sites.stream().flatMap(site -> site.hosts.stream()).toList();
+  }
+
+  Optional<Site> siteOf(long cluster) {
+    return sites.stream().filter(site -> site.cluster == cluster).findAny();
+  }
+
+  /** Returns the first site most of the time. */
+  Site anySite() {
+    return sites.get(oneIn(6) ? 1 : 0);
+  }
+
+  boolean oneIn(int count) {
+    return random.nextInt(count) == 0;
+  }
+
+  <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  /** Returns each element with a chance of one half. */
+  <T> List<T> some(List<T> choices) {
+    return choices.stream().filter(choice -> oneIn(2)).toList();
+  }
+
+  /** Returns a duration of up to 1, 4 or 16 seconds. */
+  long someNanos() {
+    return random.nextLong(World.SECOND << (2 * random.nextInt(3)));
+  }
+
+  /** Runs an action at random times until {@code end}. */
+  void repeat(long end, long meanPauseNanos, Runnable action) {
+    long pause = random.nextLong(2 * meanPauseNanos);
+    if (world.now() + pause < end) {
+      world.after(
+          pause,
+          () -> {
+            action.run();
+            repeat(end, meanPauseNanos, action);
+          });
+    }
+  }
+
+  void note(Object source, String text) {
+    world.trace().note(source.toString(), text);
+  }
+
+  /** Fails the run, even if the caller would swallow an exception. */
+  void check(boolean condition, String property, Supplier<String> explanation) {
+    if (!condition) {
+      world.fail(new PropertyViolation(property, explanation.get()));
+    }
+  }
+
+  void await(BooleanSupplier condition, long nanos, String property, Supplier<String> explanation) {
+    if (!world.await(condition, nanos)) {
+      throw world.fail(new PropertyViolation(property, explanation.get()));
+    }
+  }
+}

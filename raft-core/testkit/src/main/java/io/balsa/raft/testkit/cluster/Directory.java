@@ -1,0 +1,43 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.testkit.world.SimDisk;
+import io.balsa.raft.testkit.world.World;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A data directory, which the operator can move between hosts. */
+final class Directory {
+  static final Path ROOT = Path.of("/data");
+
+  final SimDisk disk;
+
+  /** The last replica of each group that has run here. */
+  final Map<Long, ChainMachine> replicas = new HashMap<>();
+
+  /** The name of the first host that has started with it. */
+  String owner = "";
+
+  long cluster;
+
+  /** Whether its server has stopped with a failure that {@link #isOutdated(Throwable)} accepts. */
+  boolean isOutdated;
+
+  Directory(World world, String label) {
+    disk = new SimDisk(world, label);
+  }
+
+  /** Returns whether a replica has stopped because it lacks entries that another directory of its host has acknowledged. */
+  static boolean isOutdated(@Nullable Throwable failure) {
+    return failure != null && (String.valueOf(failure.getMessage()).contains("restored from an older copy") || isOutdated(failure.getCause()));
+  }
+
+  Directory copy(World world) {
+    Directory copy = new Directory(world, "copy");
+    copy.disk.restore(disk.copy());
+    copy.owner = owner;
+    return copy;
+  }
+}
+

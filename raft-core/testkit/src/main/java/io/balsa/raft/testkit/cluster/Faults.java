@@ -1,0 +1,130 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The faults of processes, disks and the network. */
+final class Faults {
+  private final Datacenter center;
+  private final List<Runnable> kinds = new ArrayList<>();
+  private List<Client> clients = List.of();
+
+  Faults(Datacenter center) {
+    this.center = center;
+    offer("crashes", this::crashSome);
+    offer("crashes-at-writes", this::crashSoon);
+    offer("graceful-stops", this::stopGracefully);
+    offer("pauses", this::pause);
+    offer("stalled-agents", this::stallAgent);
+    offer("partitions", this::partition);
+    offer("full-disks", this::fillDisk);
+  }
+
+  private void offer(String name, Runnable kind) {
+    if (center.world.isEnabled(name, 0.5)) {
+      kinds.add(kind);
+    }
+  }
+
+  void aimAt(List<Client> all) {
+    clients = all;
+  }
+
+  void inject() {
+    if (!kinds.isEmpty()) {
+      center.pick(kinds).run();
+    }
+  }
+
+  private Host anyHost() {
+    return center.pick(center.anySite().hosts);
+  }
+
+  private void crashSome() {
+    for (Host host : center.oneIn(3) ? center.some(center.anySite().hosts) : List.of(anyHost())) {
+      crash(host);
+    }
+  }
+
+  /** Crashes a host before one of its next changes of a file. */
+  void crashSoon() {
+    Host host = anyHost();
+    host.directory.disk.beforeChange(center.random.nextInt(1, 30), () -> crash(host));
+  }
+
+  private void crash(Host host) {
+    if (host.process().isPresent()) {
+      boolean losesPower = center.oneIn(2);
+      center.note(host, losesPower ? "loses power" : "crashes");
+      host.stop(center.someNanos() / 2);
+      if (losesPower) {
+        host.directory.disk.losePower();
+      }
+    }
+  }
+
+  private void stopGracefully() {
+    Host host = anyHost();
+    host.server().ifPresent(
+        server -> {
+          SimProcess process = host.process().orElseThrow();
+          center.note(host, "closes");
+          process.spawn(
+              () -> {
+                server.close();
+                center.world.join(server.stopped().exceptionally(failure -> null));
+                process.crash();
+              });
+        });
+  }
+
+  private void pause() {
+    long nanos = center.someNanos();
+    Optional<SimProcess> process = center.oneIn(4) ? Optional.of(center.pick(clients).process) : anyHost().process();
+    process.ifPresent(
+        paused -> {
+          center.note(paused, "pauses for " + nanos / World.MILLI + " ms");
+          paused.pause(nanos);
+        });
+  }
+
+  /** The host's groups continue, while its view of the metadata ages and requests wait. */
+  private void stallAgent() {
+    long nanos = center.someNanos();
+    anyHost().process().ifPresent(
+        process -> {
+          center.note(process, "stalls its agent for " + nanos / World.MILLI + " ms");
+          process.stall("balsa-agent", nanos);
+        });
+  }
+
+  private void partition() {
+    Site site = center.anySite();
+    List<String> all = Stream.concat(site.hosts.stream().map(host -> host.address), clients.stream().filter(client -> client.site == site).map(client -> client.process.host())).toList();
+    List<String> side = center.oneIn(2) ? center.some(all) : List.of(center.pick(all));
+    long nanos = center.someNanos();
+    center.note("net", "cuts off " + side + " for " + nanos / World.MILLI + " ms");
+    center.network.cut(LinkSets.between(side, all.stream().filter(address -> !side.contains(address)).toList()), nanos);
+  }
+
+  private void fillDisk() {
+    Host host = anyHost();
+    center.note(host, "has a full disk");
+    host.directory.disk.fill(center.someNanos());
+  }
+
+  void heal() {
+    center.network.healAll();
+    center.network.setCalm(true);
+    for (Host host : center.hosts()) {
+      host.directory.disk.heal();
+      host.process().ifPresent(SimProcess::resume);
+      host.release();
+    }
+  }
+}

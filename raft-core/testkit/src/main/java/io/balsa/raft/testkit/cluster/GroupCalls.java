@@ -1,0 +1,87 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.server.RaftAdmin;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** The calls that create and delete the groups of a site, and what must follow from them. */
+final class GroupCalls {
+  /** The group that the configuration declares, and the one that administrators create. */
+  static final List<String> NAMES = List.of("a", "b");
+
+  private final Datacenter center;
+  private final Site site;
+  private final Set<String> live = new TreeSet<>(List.of("a"));
+  private final Set<String> busy = new HashSet<>();
+  private final Set<String> uncertain = new HashSet<>();
+  private final Set<String> restored = new HashSet<>();
+  private final Map<String, Integer> deletions = new HashMap<>();
+
+  GroupCalls(Datacenter center, Site site) {
+    this.center = center;
+    this.site = site;
+  }
+
+  void create(Client client, String name) {
+    var unused = call(client, "create", name, true, admin -> admin.createGroup(name));
+  }
+
+  void delete(Client client, String name) {
+    deletions.merge(name, 1, Integer::sum);
+    var unused = call(client, "delete", name, false, admin -> admin.deleteGroup(name));
+  }
+
+  /** The replicas of a deleted group are neither moved nor refilled. */
+  void undelete(Client client, String name) {
+    site.damage.risk(() -> call(client, "undelete", name, true, admin -> admin.undeleteGroup(name)));
+    site.damage.mayHaveLostMajority |= site.damage.hasRemovedHosts || !site.damage.replaced.isEmpty();
+  }
+
+  void restore(Client client, String name, Instant moment) {
+    restored.add(name);
+    site.damage.risk(() -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
+  }
+
+  /** Returns whether the outcome is known. */
+  private boolean call(Client client, String verb, String name, boolean makesLive, Consumer<RaftAdmin> call) {
+    boolean isAlone = busy.add(name);
+    String failure = client.attempt(verb + " " + name, call);
+    busy.remove(name);
+    if (!isAlone || Client.isUnknown(failure)) {
+      uncertain.add(name);
+    } else if (failure.isEmpty() && makesLive) {
+      live.add(name);
+    } else if (failure.isEmpty()) {
+      live.remove(name);
+    }
+    return !Client.isUnknown(failure);
+  }
+
+  boolean mayExist(String name) {
+    return live.contains(name) || uncertain.contains(name);
+  }
+
+  boolean wasRestored(String name) {
+    return restored.contains(name);
+  }
+
+  int deletions(String name) {
+    return deletions.getOrDefault(name, 0);
+  }
+
+  /** A recovery of the metadata may undo any call. */
+  void checkExistence(ClusterStatus status) {
+    for (String name : NAMES) {
+      long count = status.groups().stream().filter(group -> group.name().equals(name) && !group.isDeleted()).count();
+      boolean isOpen = uncertain.contains(name) || !site.damage.named.isEmpty();
+      center.check(isOpen ? count <= 1 : count == (live.contains(name) ? 1 : 0), "LastCallCounts", () -> site + " has " + count + " groups " + name + ":\n" + status);
+    }
+  }
+}

@@ -1,0 +1,159 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the states of all replicas against each other, and against what the operator has asked for. */
+final class Histories {
+  /** Recoveries that don't know of each other use different thousandths of an epoch (decision 75). */
+  private static final long TERMS_PER_ERA = EntryId.TERMS_PER_EPOCH / 1_000;
+
+  private record EraKey(long group, long terms) {}
+
+  private record Name(long cluster, String group) {}
+
+  /** The group that has last applied a new command under a name, and how often that has changed. */
+  private record Bearer(long group, int changes) {}
+
+  private final Datacenter center;
+  private final Map<Long, Chain> chains = new HashMap<>(Map.of(Chain.EMPTY.hash, Chain.EMPTY));
+  private final Map<Long, Era> origins = new HashMap<>();
+  private final Map<EraKey, Era> erasByKey = new HashMap<>();
+  private final List<Era> eras = new ArrayList<>();
+  private final Map<Name, Bearer> bearers = new HashMap<>();
+  private final Set<Long> applied = new HashSet<>();
+  private final Set<Long> withoutEffect = new HashSet<>();
+  private final List<ChainMachine> replicas = new ArrayList<>();
+  private long commands;
+
+  Histories(Datacenter center) {
+    this.center = center;
+  }
+
+  Command newCommand(Site site, String group, int version) {
+    return new Command(site.cluster, group, ++commands, version);
+  }
+
+  Chain chain(long hash) {
+    return Objects.requireNonNull(chains.get(hash), "no replica has had this state");
+  }
+
+  /** Returns the era in which a replica first reached this state. */
+  Era origin(Chain chain) {
+    return Objects.requireNonNull(origins.get(chain.hash));
+  }
+
+  List<Era> eras() {
+    return eras;
+  }
+
+  /** @param term the term of an entry that the replica has, which its status may not show yet */
+  Era eraOf(ChainMachine replica, long term) {
+    long latest = Math.max(term, replica.status().term());
+    return erasByKey.computeIfAbsent(
+        new EraKey(replica.group, latest / TERMS_PER_ERA),
+        key -> {
+          Era era = new Era(eras.size(), replica.group, new EntryId(latest, 0).epoch(), center.world.now());
+          eras.add(era);
+          return era;
+        });
+  }
+
+  /** @param before the replica that has last run in the same directory */
+  void onOpen(ChainMachine replica, @Nullable ChainMachine before) {
+    int known = eras.size();
+    Era era = eraOf(replica, 0);
+    Site site = center.siteOf(replica.host.cluster()).orElse(replica.host.site);
+    if (era.number == known && era.epoch > 0) {
+      center.note(replica.host, "begins " + era + ", " + replica.name);
+      if (before == null || before.status().term() == 0) {
+        center.world.reached("GROUP_RESTORED");
+        center.check(site.groups.wasRestored(replica.name), "AnnouncedLoss", () -> replica + " was restored without a request");
+      } else {
+        onRecovery(site, era, before);
+      }
+    }
+    boolean hasLostData = before != null && before.wasNeeded && before.status().persistedIndex() > 0 && replica.status().lastIndex() == 0;
+    center.check(!hasLostData || !site.damage.named.isEmpty(), "VoterKeepsData", () -> replica + " was deleted while it was a voter");
+    replicas.add(replica);
+    extend(replica, era, replica.chain);
+  }
+
+  boolean isNeeded(ChainMachine replica) {
+    NodeStatus own = replica.status();
+    return own.membership().isVoter(own.self()) && replicas.stream().noneMatch(other -> other.group == replica.group && other.status().membershipId().compareTo(own.membershipId()) > 0);
+  }
+
+  /** The new era must contain all that the survivor had applied, and each other voter that wasn't named as lost. */
+  private void onRecovery(Site site, Era era, ChainMachine survivor) {
+    center.world.reached("GROUP_RECOVERED");
+    center.check(site.damage.recoveries > 0, "AnnouncedLoss", () -> survivor + " was recovered without a request");
+    center.check(center.world.now() - survivor.leaderHeardAt > Datacenter.ELECTION_NANOS, "NoRecoveryDespiteLeader", () -> survivor + " was recovered, but has just heard a leader");
+    era.history = survivor.chain;
+    for (Host host : site.hosts) {
+      ChainMachine other = host.directory.replicas.get(era.group);
+      boolean wasAsked = !site.damage.named.contains(host.name) && !host.hasLeftHome && survivor.status().membership().isVoter(NodeId.of(host.name));
+      if (wasAsked && other != null && other.isRunning() && eraOf(other, 0) == eraOf(survivor, 0)) {
+        era.history = era.history.orLonger(other.beforeRecovery);
+      }
+    }
+    era.acknowledged = era.history;
+  }
+
+  Chain onApply(ChainMachine replica, Command command, EntryId id) {
+    center.check(!replica.chain.contains(command), "ExactlyOnce", () -> replica + " applies " + command + " again");
+    center.check(!withoutEffect.contains(command.number()), "ExactlyOnce", () -> replica + " applies " + command + ", whose client was told that it has no effect");
+    applied.add(command.number());
+    Chain next = replica.chain.then(command);
+    if (chains.putIfAbsent(next.hash, next) == null && replica.isRunning()) {
+      origins.put(next.hash, eraOf(replica, id.term()));
+      onNewCommand(replica, command);
+    }
+    return onRestore(replica, next.hash, id);
+  }
+
+  Chain onRestore(ChainMachine replica, long hash, EntryId through) {
+    Chain chain = chain(hash);
+    long cluster = replica.host.cluster();
+    boolean isOwn = chain.length == 0 || ((cluster == 0 || chain.last.cluster() == cluster) && chain.last.group().equals(replica.name));
+    center.check(isOwn, "OwnCluster", () -> replica + " contains " + chain.last + ", which was meant for another cluster or group");
+    center.check(chain.version <= replica.version(), "KnownVersion", () -> replica + " contains a command that its version doesn't know");
+    if (replica.isRunning()) {
+      extend(replica, eraOf(replica, through.term()), chain);
+    }
+    return chain;
+  }
+
+  private void extend(ChainMachine replica, Era era, Chain chain) {
+    Chain longer = era.history.orLonger(chain);
+    center.check(longer.startsWith(chain) && longer.startsWith(era.history), "OneHistory", () -> "%s has %s, but %s has %s".formatted(replica, chain, era, era.history));
+    era.history = longer;
+  }
+
+  /** A name passes to another group only by a deletion, unless hosts were declared lost. */
+  private void onNewCommand(ChainMachine replica, Command command) {
+    center.world.reached(command.version() > 1 ? "NEW_COMMAND_APPLIED" : "COMMAND_APPLIED");
+    Name name = new Name(command.cluster(), replica.name);
+    Bearer before = bearers.computeIfAbsent(name, first -> new Bearer(replica.group, 0));
+    if (before.group() != replica.group) {
+      center.world.reached("GROUP_REPLACED");
+      bearers.put(name, new Bearer(replica.group, before.changes() + 1));
+      Site site = center.siteOf(command.cluster()).orElseThrow();
+      center.check(before.changes() < site.groups.deletions(replica.name) || !site.damage.named.isEmpty(), "OneGroupPerName", () -> replica + " takes the name from g" + before.group() + " without a deletion");
+    }
+  }
+
+  void onNoEffect(Command command) {
+    withoutEffect.add(command.number());
+    center.check(!applied.contains(command.number()), "ExactlyOnce", () -> command + " was applied, but its client is told that it has no effect");
+  }
+}

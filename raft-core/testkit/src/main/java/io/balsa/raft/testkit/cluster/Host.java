@@ -1,0 +1,219 @@
+package io.balsa.raft.testkit.cluster;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.RaftException;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.spi.StateMachine;
+import io.balsa.raft.testkit.world.SimEndpoints;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/** A machine, whose supervisor keeps a real server running. */
+final class Host {
+  final Site site;
+  final String name;
+
+  /** The address in the site's configuration, and the one that the machine has now. */
+  String endpoint;
+
+  String address;
+  Directory directory;
+
+  /** Whether the host has ever run without its first directory, or at another address. */
+  boolean hasLeftHome;
+
+  int version = 1;
+  List<Host> seeds = List.of();
+
+  /** The wanted hosts in the configuration of the running server. */
+  List<Host> wanted = List.of();
+
+  private final Datacenter center;
+  private final boolean isWitness;
+  private @Nullable SimProcess process;
+  private @Nullable RaftServer server;
+  private long downUntil;
+
+  Host(Datacenter center, Site site, String name, boolean isWitness) {
+    this.center = center;
+    this.site = site;
+    this.name = name;
+    this.isWitness = isWitness;
+    endpoint = site.name + name;
+    address = endpoint;
+    directory = new Directory(center.world, endpoint);
+  }
+
+  Optional<SimProcess> process() {
+    return Optional.ofNullable(process).filter(SimProcess::isAlive);
+  }
+
+  Optional<RaftServer> server() {
+    return process().map(alive -> server);
+  }
+
+  void supervise() {
+    identify();
+    if (process().isEmpty() && center.world.now() >= downUntil) {
+      SimProcess started = center.world.newProcess(address);
+      process = started;
+      server = null;
+      RaftServer.Builder builder = configure(started);
+      started.onCrash(this::recordIdentity);
+      started.spawn(() -> start(builder, started));
+    }
+  }
+
+  private RaftServer.Builder configure(SimProcess started) {
+    Disk files = directory.disk.mount(started);
+    String others = Site.seeds(seeds.stream().filter(host -> host != this).toList());
+    boolean isDurable = center.world.isEnabled("durable", 0.3);
+    Map<String, ChainMachine> opening = new HashMap<>();
+    BiFunction<String, Path, StateMachine<Bytes>> machines =
+        (group, state) -> {
+          ChainMachine machine = isDurable ? new DurableChainMachine(center.histories, this, started, group, state) : new ChainMachine(center.histories, this, started, group, state);
+          opening.put(group, machine);
+          return machine;
+        };
+    RaftServer.Builder builder =
+        RaftServer.builder(name, Directory.ROOT, (others.isEmpty() ? "" : others + ",") + name + "=" + address)
+            .network(new SimEndpoints(center.network, started))
+            .environment(started, files)
+            .logStore(path -> FileLogStore.on(files, path, 16 << 10))
+            .config(center.config)
+            .replicas(site.replicas)
+            .retention(center.retention)
+            .sessionTtl(center.sessionTtl)
+            .timeout(Client.TIMEOUT)
+            .group("a", state -> machines.apply("a", state))
+            .groups(machines)
+            .onOpen((group, node) -> Optional.ofNullable(opening.remove(group)).ifPresent(machine -> machine.attach(node)))
+            .allowAdministration(certificate -> true);
+    wanted = site.wanted;
+    if (!wanted.isEmpty()) {
+      builder.hosts(Site.seeds(wanted));
+    }
+    if (site.hasArchive) {
+      builder.archive(site::archive, ArchiverConfig.DEFAULT);
+    }
+    return isWitness ? builder.witness() : builder;
+  }
+
+  private void start(RaftServer.Builder builder, SimProcess started) {
+    Directory used = directory;
+    boolean isOwn = used.owner.isEmpty() || used.owner.equals(name);
+    long errors = used.disk.errors();
+    center.note(this, "starts at " + address + " with version " + version);
+    try {
+      RaftServer running = builder.start();
+      started.checkAlive();
+      center.check(isOwn, "OwnDirectory", () -> this + " has started with the directory of " + used.owner);
+      used.owner = name;
+      server = running;
+      var unused = running.stopped().exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
+    } catch (RaftException e) {
+      // A crash can hide from the operator that a host has claimed a new directory.
+      if (e instanceof InvalidConfigException && String.valueOf(e.getMessage()).contains("belongs to node") && !used.owner.equals(name)) {
+        center.world.reached("DIRECTORY_OF_OTHER_HOST_REFUSED");
+        stop(3 * World.SECOND);
+      } else {
+        var unused = onFailure(started, e, used.disk.errors() > errors);
+      }
+    }
+  }
+
+  private @Nullable Void onFailure(SimProcess failed, Throwable failure, boolean hadDiskErrors) {
+    if (failed.isAlive() && !hadDiskErrors) {
+      directory.isOutdated = Directory.isOutdated(failure);
+      if (!directory.isOutdated || !center.siteOf(directory.cluster).orElse(site).damage.replaced.contains(name)) {
+        center.world.fail(failure);
+      }
+    }
+    center.world.after(0, failed::crash);
+    return null;
+  }
+
+  /** Reads the ids of the running server, and returns its cluster. */
+  long cluster() {
+    identify();
+    return directory.cluster;
+  }
+
+  void identify() {
+    if (process().isPresent()) {
+      recordIdentity();
+    }
+  }
+
+  private void recordIdentity() {
+    HostIdentity identity = server == null ? null : server.identity();
+    if (identity == null || identity.cluster() == 0) {
+      return;
+    }
+    directory.cluster = identity.cluster();
+    if (center.siteOf(identity.cluster()).isEmpty()) {
+      site.onNewCluster(this, identity.cluster());
+    } else if (identity.cluster() != site.cluster) {
+      center.world.reached("FOREIGN_DIRECTORY_RUNS");
+    }
+    center.siteOf(identity.cluster()).ifPresent(owner -> owner.damage.onDirectory(name, identity.directory()));
+  }
+
+  /** Kills the server. The supervisor starts it again after this time. */
+  void stop(long nanos) {
+    process().ifPresent(SimProcess::crash);
+    downUntil = center.world.now() + nanos;
+  }
+
+  /** Restarts the server at another endpoint, which new configurations name. */
+  void moveTo(String other) {
+    center.note(this, "moves to " + other);
+    stop(0);
+    hasLeftHome = true;
+    endpoint = other;
+    address = other;
+  }
+
+  /** Ends a downtime. */
+  void release() {
+    downUntil = 0;
+  }
+
+  /** Stops the server, and returns its former directory. */
+  Directory mount(Directory other, long downNanos) {
+    stop(downNanos);
+    hasLeftHome = true;
+    Directory former = directory;
+    former.disk.heal();
+    directory = other;
+    return former;
+  }
+
+  /** Gives the host an empty directory, and returns the former one. */
+  @CanIgnoreReturnValue
+  Directory empty(long downNanos) {
+    center.note(this, "gets an empty directory");
+    if (cluster() == site.cluster || site.first.contains(this)) {
+      site.damage.onLoss(name);
+    }
+    return mount(new Directory(center.world, endpoint), downNanos);
+  }
+
+  @Override
+  public String toString() {
+    return site.name + name;
+  }
+}

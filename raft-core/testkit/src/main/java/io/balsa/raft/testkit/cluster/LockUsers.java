@@ -1,0 +1,103 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftService;
+import io.balsa.raft.testkit.world.SimProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/** The clients and servers of a site that compete for one lock or semaphore, give up waiting, and release it. */
+final class LockUsers {
+  private static final int WAITERS_MAX = 4;
+  private static final Duration TTL = Duration.ofSeconds(4);
+
+  private final Datacenter center;
+  private final Site site;
+  private final List<Client> clients;
+  private final int permits;
+
+  /** Tells for each token so far whether its holder still relies on it. */
+  private final SortedMap<Long, BooleanSupplier> holds = new TreeMap<>();
+
+  private final List<SimProcess> waiters = new ArrayList<>();
+  private int unreportedLosses;
+
+  LockUsers(Datacenter center, Site site, List<Client> clients) {
+    this.center = center;
+    this.site = site;
+    this.clients = clients;
+    permits = center.oneIn(4) ? 2 : 1;
+  }
+
+  void act() {
+    waiters.removeIf(process -> !process.isAlive());
+    if (waiters.size() == WAITERS_MAX) {
+      return;
+    }
+    Duration timeout = Duration.ofNanos(center.someNanos());
+    Host host = center.pick(site.hosts);
+    Client client = center.pick(clients);
+    if (center.oneIn(3) && host.cluster() == site.cluster && host.server().isPresent()) {
+      var unused = acquire(host.server().get(), host.process().orElseThrow(), timeout);
+    } else {
+      var unused = acquire(client.raft, client.process, timeout);
+    }
+  }
+
+  /** The future tells whether the lock was granted. */
+  private CompletableFuture<Boolean> acquire(RaftService service, SimProcess process, Duration timeout) {
+    waiters.add(process);
+    return CompletableFuture.supplyAsync(() -> service.locks().withTtl(TTL).tryAcquirePermit("lock", permits, timeout), process::spawn)
+        .thenCompose(Function.identity())
+        .handle(
+            (hold, failure) -> {
+              waiters.remove(process);
+              boolean isGranted = failure == null && hold.isPresent() && process.isAlive();
+              if (isGranted) {
+                center.world.check(() -> onAcquired(process, hold.get()));
+              }
+              return isGranted;
+            });
+  }
+
+  private void onAcquired(SimProcess process, LockHold hold) {
+    center.world.reached(site.damage.named.isEmpty() ? "LOCK_ACQUIRED" : "LOCK_ACQUIRED_AFTER_RECOVERY");
+    long token = hold.token();
+    center.note(process, "holds token " + token);
+    boolean isNew = holds.put(token, () -> process.isAlive() && hold.isValid()) == null;
+    // A former majority that still runs renews and grants locks.
+    if (!site.damage.maySplit) {
+      center.check(isNew, "OneHolder", () -> process + " has received the used token " + token);
+      if (hold.isValid()) {
+        long valid = holds.values().stream().filter(BooleanSupplier::getAsBoolean).count();
+        center.check(valid <= permits, "OneHolder", () -> process + " is one of " + valid + " holders");
+        center.check(permits > 1 || holds.lastKey() == token, "RisingTokens", () -> process + " has received the old token " + token);
+      }
+    }
+    center.world.after(center.someNanos() / 2, () -> process.spawn(() -> release(process, hold)));
+  }
+
+  private void release(SimProcess process, LockHold hold) {
+    if (hold.isValid() || !clients.stream().map(client -> client.process).toList().contains(process)) {
+      hold.close();
+    } else {
+      center.world.reached("LOCK_LOST");
+      unreportedLosses++;
+      var unused = hold.lost().whenComplete((done, failure) -> unreportedLosses--);
+    }
+  }
+
+  /** A client must get the lock of a ready cluster, at the latest when the wait after a recovery has ended. Blocks. */
+  void useOnceMore() {
+    Client client = clients.get(0);
+    boolean isGranted = center.world.join(acquire(client.raft, client.process, Duration.ofSeconds(100)));
+    center.check(isGranted, "Serves", () -> client.process + " doesn't get the lock of the ready cluster");
+    center.await(() -> unreportedLosses == 0, 2 * TTL.toNanos(), "LossIsReported", () -> "a holder doesn't learn that it has lost the lock");
+  }
+}

@@ -1,0 +1,36 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** An object store that never fails. */
+final class MemoryObjects implements ObjectStore {
+  private final NavigableMap<String, Bytes> objects = new TreeMap<>();
+
+  @Override
+  public void put(String name, Bytes content) {
+    World.currentProcess().ifPresent(SimProcess::checkAlive);
+    objects.put(name, content);
+  }
+
+  @Override
+  public Optional<Bytes> get(String name) {
+    return Optional.ofNullable(objects.get(name));
+  }
+
+  @Override
+  public List<String> list(String prefix, String after) {
+    return objects.tailMap(after, false).keySet().stream().filter(name -> name.startsWith(prefix)).toList();
+  }
+
+  @Override
+  public void delete(String name) {
+    objects.remove(name);
+  }
+}

@@ -1,0 +1,151 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** What a careless operator does with directories and addresses. A copy of a directory never runs under the name of its original. */
+final class Mistakes {
+  private final Datacenter center;
+  private final List<Runnable> kinds = new ArrayList<>();
+
+  /** How to put each host back in its place. */
+  private final Map<Host, Runnable> undo = new LinkedHashMap<>();
+
+  /** The directory that each host had before it got an empty one. */
+  private final Map<Host, Directory> earlier = new LinkedHashMap<>();
+
+  private final boolean losesMajorities;
+  private boolean hasEnded;
+
+  Mistakes(Datacenter center) {
+    this.center = center;
+    losesMajorities = center.world.isEnabled("reckless-losses", 0.25);
+    offer("emptied-directories", 0.7, this::emptyDirectory);
+    offer("earlier-directories", 0.4, this::returnEarlierDirectory);
+    offer("swapped-directories", 0.4, this::swapDirectories);
+    offer("copied-directories", 0.2, this::copyDirectory);
+    offer("reused-addresses", 0.4, this::swapAddresses);
+  }
+
+  private void offer(String name, double share, Runnable kind) {
+    if (center.world.isEnabled(name, share)) {
+      kinds.add(kind);
+    }
+  }
+
+  void make() {
+    if (!kinds.isEmpty()) {
+      center.pick(kinds).run();
+    }
+  }
+
+  boolean isInPlace(Host host) {
+    return !undo.containsKey(host);
+  }
+
+  private Optional<Host> anyHost() {
+    return Optional.of(center.pick(center.anySite().hosts)).filter(this::isInPlace);
+  }
+
+  /**
+   * Returns another host, usually the one with the same name at the other site. A configured list of hosts would rule the other
+   * site's cluster, so such hosts stay at their site.
+   */
+  private Optional<Host> partnerOf(Host host) {
+    boolean mayCross = center.sites.stream().allMatch(site -> site.wanted.isEmpty());
+    List<Host> others = (mayCross ? center.hosts() : host.site.hosts).stream().filter(other -> other != host && isInPlace(other)).toList();
+    return others.stream().filter(other -> other.name.equals(host.name) && !center.oneIn(4)).findFirst().or(() -> others.isEmpty() ? Optional.empty() : Optional.of(center.pick(others)));
+  }
+
+  private boolean mayLose(Host host) {
+    return isInPlace(host) && ((losesMajorities && host.site.hosts.size() > 1) || host.site.damage.toleratesLoss());
+  }
+
+  private void emptyDirectory() {
+    anyHost().filter(this::mayLose).ifPresent(
+        host -> {
+          if (host.site.damage.toleratesLoss()) {
+            center.world.reached("MINORITY_OF_DISKS_LOST");
+          }
+          earlier.put(host, host.empty(center.someNanos() / 4));
+        });
+  }
+
+  /** Destroys all data of a host, which may stay down. */
+  void destroy(Host host) {
+    earlier.remove(host);
+    host.empty(hasEnded ? 0 : 2 * center.someNanos());
+  }
+
+  private void returnEarlierDirectory() {
+    earlier.keySet().stream().filter(this::mayLose).findFirst().ifPresent(
+        host -> {
+          center.note(host, "gets its earlier directory");
+          center.world.reached("EARLIER_DIRECTORY_RETURNED");
+          host.site.damage.onLoss(host.name);
+          earlier.put(host, host.mount(Objects.requireNonNull(earlier.get(host)), 0));
+        });
+  }
+
+  /** To its new host, a directory of the other site looks like one that an earlier installation has left. */
+  private void swapDirectories() {
+    Optional<Host> one = Optional.of(center.pick(center.hosts())).filter(host -> isInPlace(host) && !host.directory.owner.isEmpty());
+    one.ifPresent(host -> partnerOf(host).filter(other -> !other.directory.owner.isEmpty()).ifPresent(
+        other -> forAWhile(List.of(host, other), "swap directories", () -> {
+          other.stop(0);
+          var unused = other.mount(host.mount(other.directory, 0), 0);
+        })));
+  }
+
+  private void copyDirectory() {
+    Host source = center.pick(center.hosts());
+    anyHost().filter(host -> !source.directory.owner.isEmpty() && !source.directory.owner.equals(host.name)).ifPresent(
+        host -> {
+          AtomicReference<Directory> spare = new AtomicReference<>(source.directory.copy(center.world));
+          forAWhile(List.of(host), "swap with a copy of " + source, () -> spare.set(host.mount(Objects.requireNonNull(spare.get()), 0)));
+        });
+  }
+
+  private void swapAddresses() {
+    Host host = center.pick(center.hosts());
+    partnerOf(host).filter(other -> isInPlace(host)).ifPresent(
+        other -> forAWhile(List.of(host, other), "swap addresses", () -> {
+          String address = host.address;
+          host.address = other.address;
+          other.address = address;
+          for (Host moved : List.of(host, other)) {
+            moved.stop(0);
+            moved.hasLeftHome = true;
+          }
+        }));
+  }
+
+  /** @param swap undoes itself if it runs again */
+  private void forAWhile(List<Host> hosts, String description, Runnable swap) {
+    center.note("op", hosts + " " + description);
+    swap.run();
+    AtomicBoolean isUndone = new AtomicBoolean();
+    Runnable back =
+        () -> {
+          if (!isUndone.getAndSet(true)) {
+            center.note("op", hosts + " " + description + " again");
+            hosts.forEach(undo::remove);
+            swap.run();
+          }
+        };
+    hosts.forEach(host -> undo.put(host, back));
+    center.world.after(World.SECOND + center.someNanos(), back);
+  }
+
+  void undoAll() {
+    hasEnded = true;
+    List.copyOf(undo.values()).forEach(Runnable::run);
+  }
+}

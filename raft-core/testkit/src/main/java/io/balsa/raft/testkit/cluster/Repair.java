@@ -1,0 +1,127 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.testkit.world.World;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The operator after the faults, who does only what the status and the errors advise. A cluster without an excuse needs no recovery. */
+final class Repair {
+  private static final int ROUNDS_MAX = 12;
+  private static final int POLLS_PER_ROUND = 8;
+  private static final Pattern FOREIGN = Pattern.compile("(n\\d) at \\w+: \\w+ belongs to cluster");
+  private static final Pattern TO_EMPTY = Pattern.compile(" and \\[([^]]*)] follow different recoveries");
+  private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
+  private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
+  private static final Pattern UNRESTORABLE = Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
+  private static final Pattern MISSING = Pattern.compile("the group (\\S+) doesn't exist yet");
+  private static final Pattern STRANGER = Pattern.compile("(n\\d) leads \\S+, but isn't a host");
+  private static final Pattern NEEDS_RECOVERY = Pattern.compile("has no leader|call recover|is starting|no host of a cluster answers");
+  private static final Pattern WITHOUT_DATA = Pattern.compile("\\[([^]]*)] show no data|(n\\d) doesn't answer");
+  private static final Pattern GONE = Pattern.compile("no host that answers has data of (\\S+)\\. ");
+
+  private final Datacenter center;
+  private final Client operator;
+  private final Site site;
+  private final SortedSet<String> lost = new TreeSet<>();
+  private boolean isClusterGone;
+  private String lastFailure = "";
+
+  Repair(Datacenter center, Client operator) {
+    this.center = center;
+    this.operator = operator;
+    this.site = operator.site;
+  }
+
+  /** Blocks. Returns the status of the ready cluster, or empty if no copy of its metadata is left. */
+  Optional<ClusterStatus> run() {
+    return center.world.join(CompletableFuture.supplyAsync(this::repair, operator.process::spawn));
+  }
+
+  private Optional<ClusterStatus> repair() {
+    site.hosts.stream().filter(host -> !host.wanted.equals(site.wanted)).forEach(host -> host.stop(0));
+    ClusterStatus status = awaitReady();
+    for (int round = 0; round < ROUNDS_MAX && !status.isReady() && !isClusterGone; round++) {
+      correctEndpoints(status);
+      follow(String.join("\n", status.pending()));
+      status = awaitReady();
+    }
+    ClusterStatus last = status;
+    center.check(last.isReady() || isClusterGone, "BecomesReady", () -> site + ": " + last.pending() + (lastFailure.isEmpty() ? "" : "; recover: " + lastFailure) + "\n" + last);
+    center.world.reached(isClusterGone ? "CLUSTER_DESTROYED" : site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
+    return Optional.of(last).filter(ClusterStatus::isReady);
+  }
+
+  private ClusterStatus awaitReady() {
+    ClusterStatus status = operator.status();
+    for (int poll = 1; poll < POLLS_PER_ROUND && !status.isReady(); poll++) {
+      center.world.sleep(World.SECOND);
+      status = operator.status();
+    }
+    return status;
+  }
+
+  /** A host returns to its recorded endpoint if the cluster can't record the new one. */
+  private void correctEndpoints(ClusterStatus status) {
+    for (ClusterStatus.Host listed : status.hosts()) {
+      Host host = site.host(listed.name());
+      if (!listed.endpoint().equals(host.endpoint) && !operator.attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint)).isEmpty()) {
+        host.moveTo(listed.endpoint());
+      }
+    }
+  }
+
+  private void follow(String advice) {
+    center.note(operator.process, advice);
+    List<String> wrong = Stream.concat(matches(FOREIGN, advice), matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ")))).distinct().toList();
+    wrong.forEach(name -> site.host(name).empty(0));
+    site.hosts.stream().filter(host -> host.directory.isOutdated && advice.contains(host.name + " at ")).forEach(host -> host.empty(0));
+    matches(LACKS_SEEDS, advice).map(site::host).filter(host -> !host.seeds.equals(site.hosts)).forEach(this::completeSeeds);
+    if (advice.contains("lower the number of replicas")) {
+      operator.attempt("replicas 1", admin -> admin.setReplicas(1));
+    }
+    matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
+    matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
+    matches(MISSING, advice).filter(name -> site.hasArchive).forEach(name -> site.groups.restore(operator, name, Instant.MAX));
+    matches(STRANGER, advice).map(site::host).forEach(host -> operator.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
+    if (wrong.isEmpty() && site.damage.mayHaveLostMajority && NEEDS_RECOVERY.matcher(advice).find()) {
+      recover();
+    }
+  }
+
+  private void completeSeeds(Host host) {
+    host.seeds = site.hosts;
+    host.stop(0);
+  }
+
+  private void upgrade(Host host) {
+    host.version = 2;
+    host.stop(0);
+  }
+
+  private void recover() {
+    lastFailure = operator.recover(lost);
+    matches(WITHOUT_DATA, lastFailure).forEach(names -> lost.addAll(List.of(names.split(", "))));
+    site.damage.maySplit |= !site.damage.replaced.containsAll(lost);
+    for (String group : matches(GONE, lastFailure).toList()) {
+      if (group.equals("balsa.metadata")) {
+        isClusterGone = true;
+      } else {
+        site.groups.delete(operator, group);
+      }
+    }
+  }
+
+  /** Returns the groups of all matches. */
+  private static Stream<String> matches(Pattern pattern, String text) {
+    return pattern.matcher(text).results().flatMap(match -> IntStream.rangeClosed(1, match.groupCount()).mapToObj(match::group)).filter(Objects::nonNull).distinct();
+  }
+}

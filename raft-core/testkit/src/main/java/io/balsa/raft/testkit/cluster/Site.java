@@ -1,0 +1,83 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.testkit.world.World;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** An installation of one cluster: its machines and configuration, and what its operator has done. Both sites use the same names. */
+final class Site {
+  final String name;
+  final List<Host> hosts = new ArrayList<>();
+  final List<Host> first;
+  final int replicas;
+  final boolean hasArchive;
+  final Damage damage;
+  final GroupCalls groups;
+
+  /** The hosts in the configuration, as in a StatefulSet; empty if administrators add and remove them. */
+  List<Host> wanted = List.of();
+
+  /** The id of the cluster; 0 until the bootstrap. */
+  long cluster;
+
+  /** The version that a host gets when it is upgraded. */
+  int release = 1;
+
+  boolean hasRepeatedBootstrap;
+
+  private final Datacenter center;
+  private final Map<String, Archive> archives = new HashMap<>();
+
+  Site(Datacenter center, String name, int size) {
+    this.center = center;
+    this.name = name;
+    World world = center.world;
+    int witness = world.isEnabled("witnesses", 0.15) && size > 1 ? center.random.nextInt(2, size + 1) : 0;
+    int offset = center.random.nextInt(6 - size);
+    for (int i = 1; i <= size; i++) {
+      hosts.add(new Host(center, this, "n" + (offset + i), i == witness));
+    }
+    first = List.copyOf(hosts.subList(0, world.isEnabled("grows-from-one", 0.25) ? 1 : Math.min(size, center.oneIn(4) ? 4 : 3)));
+    hosts.forEach(host -> host.seeds = first);
+    if (world.isEnabled("configured-hosts", 0.2) && first.size() > 1) {
+      wanted = first;
+    }
+    replicas = world.isEnabled("few-replicas", 0.2) ? center.random.nextInt(1, 4) : 3;
+    hasArchive = world.isEnabled("archive", 0.25);
+    damage = new Damage(world);
+    groups = new GroupCalls(center, this);
+  }
+
+  Host host(String hostName) {
+    return hosts.stream().filter(host -> host.name.equals(hostName)).findAny().orElseThrow();
+  }
+
+  static String seeds(List<Host> some) {
+    return some.stream().map(host -> host.name + "=" + host.endpoint).collect(Collectors.joining(","));
+  }
+
+  Archive archive(String group) {
+    return archives.computeIfAbsent(group, any -> new Archive(new MemoryObjects(), Optional.empty()));
+  }
+
+  /** Checks a cluster that a host of this site has joined, and that no site has yet. */
+  void onNewCluster(Host host, long id) {
+    if (cluster == 0) {
+      cluster = id;
+    }
+    // No host can tell a new installation from one whose first hosts have all lost their disks.
+    boolean isAskedFor = hasRepeatedBootstrap && first.stream().allMatch(each -> each.hasLeftHome);
+    center.check(cluster == id || isAskedFor, "FoundedOnce", () -> host + " belongs to a second cluster, " + HostIdentity.format(id));
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}

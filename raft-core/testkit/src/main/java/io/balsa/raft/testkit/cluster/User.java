@@ -1,0 +1,127 @@
+package io.balsa.raft.testkit.cluster;
+
+import io.balsa.raft.ReadMode;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.ReadFailedException;
+import io.balsa.raft.server.RaftService;
+import io.balsa.raft.session.SessionException;
+import io.balsa.raft.testkit.world.SimProcess;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Sends commands and queries through a client or a server, and checks that they see all that was acknowledged before. */
+final class User {
+  private static final int PENDING_MAX = 3;
+
+  private final Datacenter center;
+  private final Histories histories;
+  private final Client client;
+
+  /** The longest state of each era that the client has seen. */
+  private final Map<Era, Chain> seen = new HashMap<>();
+
+  private int pending;
+
+  User(Datacenter center, Client client) {
+    this.center = center;
+    this.histories = center.histories;
+    this.client = client;
+  }
+
+  Site site() {
+    return client.site;
+  }
+
+  void act() {
+    String name = center.pick(GroupCalls.NAMES);
+    String group = site().groups.mayExist(name) ? name : "a";
+    Host host = center.pick(site().hosts);
+    if (center.oneIn(5) && host.cluster() == site().cluster) {
+      host.server().ifPresent(server -> host.process().ifPresent(process -> process.spawn(() -> { var unused = propose(server, process, group); })));
+    } else if (pending < PENDING_MAX) {
+      pending++;
+      client.process.spawn(
+          () -> {
+            ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
+            var call = center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
+            var unused = call.thenRun(() -> pending--);
+          });
+    }
+  }
+
+  /** The future completes with the era that has answered, or empty after a failure. */
+  private CompletableFuture<Optional<Era>> propose(RaftService service, SimProcess process, String group) {
+    Command command = histories.newCommand(site(), group, center.oneIn(2) ? site().release : 1);
+    Map<Era, Chain> before = acknowledged();
+    return service.group(group).propose(command.encode()).handle(
+        (result, failure) -> {
+          if (failure != null) {
+            center.world.check(() -> onFailure(process, command, failure));
+            return Optional.empty();
+          }
+          Chain chain = histories.chain(result.getLong(0));
+          center.world.reached("COMMAND_ACKNOWLEDGED");
+          center.check(chain.last.equals(command), "ExactlyOnce", () -> command + " has received the result of " + chain.last);
+          return see(process, histories.origin(chain), chain, before);
+        });
+  }
+
+  private void onFailure(SimProcess process, Command command, Throwable failure) {
+    if (process.isAlive() && (!(failure instanceof SessionException ended) || !ended.mayBeApplied())) {
+      center.check(failure instanceof SessionException, "KnownFailure", () -> command + " fails with " + failure);
+      histories.onNoEffect(command);
+    }
+  }
+
+  private CompletableFuture<Optional<Era>> query(String group, ReadMode mode) {
+    Map<Era, Chain> before = mode == ReadMode.LOCAL ? new HashMap<>(seen) : acknowledged();
+    return client.raft.group(group).query(mode, Bytes.EMPTY).handle(
+        (result, failure) -> {
+          center.check(failure == null || failure instanceof ReadFailedException, "KnownFailure", () -> "a query fails with " + failure);
+          return failure != null ? Optional.empty() : see(client.process, histories.eras().get((int) result.getLong(8)), histories.chain(result.getLong(0)), before);
+        });
+  }
+
+  private Map<Era, Chain> acknowledged() {
+    return histories.eras().stream().collect(Collectors.toMap(era -> era, era -> era.acknowledged));
+  }
+
+  private Optional<Era> see(SimProcess process, Era era, Chain chain, Map<Era, Chain> before) {
+    Chain least = before.getOrDefault(era, Chain.EMPTY);
+    center.check(chain.startsWith(least), "AcknowledgedStays", () -> "%s sees %s in %s, after %s".formatted(process, chain, era, least));
+    center.check(chain.length == 0 || chain.last.cluster() == site().cluster, "OwnCluster", () -> process + " sees the state of another cluster");
+    era.acknowledged = era.acknowledged.orLonger(chain);
+    if (process == client.process) {
+      seen.merge(era, chain, Chain::orLonger);
+    }
+    return Optional.of(era);
+  }
+
+  /** Each group of a ready cluster must serve, in its last era. Blocks. */
+  void useOnceMore(List<String> live) {
+    for (String group : GroupCalls.NAMES) {
+      if (live.contains(group)) {
+        Optional<Era> last = Optional.empty();
+        // The first command may find that its session has ended.
+        for (int attempt = 0; attempt < 3 && last.isEmpty(); attempt++) {
+          Command command = histories.newCommand(site(), group, 1);
+          var proposal = client.raft.group(group).propose(command.encode()).handle((result, failure) -> failure == null);
+          last = center.world.join(proposal) ? center.world.join(query(group, ReadMode.LINEARIZABLE)) : last;
+        }
+        center.check(last.isPresent(), "Serves", () -> client.process + " can't use " + group + " of the ready cluster");
+        last.ifPresent(this::checkIsLatest);
+      }
+    }
+  }
+
+  private void checkIsLatest(Era serving) {
+    for (Era era : histories.eras()) {
+      boolean isLater = era.group == serving.group && era.epoch > serving.epoch;
+      center.check(!isLater || site().damage.lastAt > era.beganAt, "RecoveryStays", () -> serving + " serves instead of " + era);
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package io.balsa.raft.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.balsa.raft.testkit.simulator.RunScope;
+import io.balsa.raft.testkit.simulator.SeedRunner;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A few seeds of {@code examples/bin/simulate --cluster}. */
+final class ClusterSimulationTest {
+  private final SeedRunner runner = new ClusterSeeds();
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void seedPasses(long seed) {
+    assertThat(runner.run(seed, RunScope.FULL).map(SeedRunner.Finding::story)).isEmpty();
+  }
+
+  @Test
+  void seedRepeatsItsEvents() {
+    RunScope brief = RunScope.FULL.withFaults(Duration.ofSeconds(5));
+    assertThat(runner.run(5, brief, SeedRunner.Tracing.NONE)).isEqualTo(runner.run(5, brief, SeedRunner.Tracing.NONE));
+  }
+}
