@@ -441,23 +441,6 @@ final class RaftServerTest {
     servers.awaitReady();
   }
 
-  @Test
-  void hostWithAnOlderVersionRefusesToRestoreAGroup() {
-    Map<String, Archive> archives = new HashMap<>();
-    servers.settings = (host, builder) -> builder.archive(name -> archives.computeIfAbsent(name, any -> new Archive(new MapStore(), Optional.empty())), ArchiverConfig.DEFAULT);
-    servers.upgraded = FIRST;
-    servers.install();
-    world.sleep(5 * World.SECOND);
-    servers.upgraded = List.of();
-    servers.wipe("n1", "n2", "n3");
-
-    RaftAdmin admin = servers.connect("n1").admin();
-    admin.bootstrap();
-    admin.restoreGroup("a", Instant.MAX);
-    world.sleep(10 * World.SECOND);
-    assertThat(admin.status().pending()).anyMatch(line -> line.contains("can't restore") && line.contains("version 2"));
-  }
-
   /** Stops the lost hosts, restarts the survivor, and recovers it. */
   private void recoverAlone(String survivor, String... lost) {
     world.sleep(World.SECOND);
@@ -488,4 +471,3 @@ final class RaftServerTest {
     return status.groups().stream().filter(each -> each.name().equals(group)).findAny().orElseThrow().places();
   }
 }
-

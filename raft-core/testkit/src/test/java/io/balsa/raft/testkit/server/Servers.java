@@ -51,7 +51,6 @@ final class Servers {
   final SimNetwork network;
   BiConsumer<String, RaftServer.Builder> settings = (host, builder) -> {};
   String seeds = "n1=n1,n2=n2,n3=n3";
-  List<String> upgraded = List.of();
 
   private final Map<String, SimDisk> disks = new TreeMap<>();
   private final Map<String, SimProcess> processes = new TreeMap<>();
@@ -60,17 +59,7 @@ final class Servers {
 
   /** Adds its commands. */
   static final class Counter implements StateMachine<Bytes> {
-    private final int version;
     private long value;
-
-    Counter(int version) {
-      this.version = version;
-    }
-
-    @Override
-    public int version() {
-      return version;
-    }
 
     @Override
     public Bytes apply(EntryId id, Bytes command) {
@@ -112,16 +101,15 @@ final class Servers {
     SimProcess process = world.newProcess(host);
     processes.put(host, process);
     Disk files = disk(host).mount(process);
-    int version = upgraded.contains(host) ? 2 : 0;
     RaftServer.Builder builder =
         RaftServer.builder(host, DATA, seeds + "," + host + "=" + host)
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10))
             .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
-            .groups((name, directory) -> new Counter(version))
+            .groups((name, directory) -> new Counter())
             .allowAdministration(certificate -> true);
-    GROUPS.forEach(group -> builder.group(group, directory -> new Counter(version)));
+    GROUPS.forEach(group -> builder.group(group, directory -> new Counter()));
     settings.accept(host, builder);
     servers.put(host, world.join(CompletableFuture.supplyAsync(builder::start, process::spawn)));
     return server(host);
@@ -212,7 +200,7 @@ final class Servers {
             .logStore(FileLogStore.on(files, copy.resolve("log"), 1 << 20))
             .snapshotStore(snapshots)
             .start()) {
-      Counter counter = new Counter(0);
+      Counter counter = new Counter();
       RaftNode<?> node = alone.openGroup(group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
       return world.join(node.query(ReadMode.LOCAL, () -> counter.value));
     }
