@@ -7,19 +7,22 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Proposes the commands of remote {@link RaftSession}s on a member, so that no client can end another's session. It
- * replaces the client's timestamps, by which sessions expire, with those of the member's monotonic clock, and refuses
+ * replaces the client's timestamps, by which sessions expire, with those of the member's monotonic clock. It also replaces the
+ * limits of new sessions, because the longest TTL counts for all, and refuses
  * {@link SessionStateMachine#closing}. Use one for all clients of a node. Thread-safe; no method blocks.
  *
  * @param <R> the result of a command
  */
 public final class SessionGateway<R> {
   private final RaftNode<SessionResult<R>> node;
+  private final SessionLimits limits;
 
   /** Guarded by the monitor of this object. */
   private final EstimatedLogTime time;
 
-  public SessionGateway(RaftNode<SessionResult<R>> node) {
+  public SessionGateway(RaftNode<SessionResult<R>> node, SessionLimits limits) {
     this.node = node;
+    this.limits = limits;
     this.time = new EstimatedLogTime(new NodeTimer(node));
   }
 
@@ -39,7 +42,7 @@ public final class SessionGateway<R> {
     return node.propose(command.encode()).thenApply(outcome -> onOutcome(stamp, outcome));
   }
 
-  private static SessionCommand restamp(SessionCommand command, long stamp) {
+  private SessionCommand restamp(SessionCommand command, long stamp) {
     if (command instanceof SessionCommand.Numbered numbered) {
       return new SessionCommand.Numbered(
           restamp(numbered.header(), stamp), numbered.number(), numbered.command());
@@ -48,7 +51,7 @@ public final class SessionGateway<R> {
     } else if (command instanceof SessionCommand.Close close) {
       return new SessionCommand.Close(restamp(close.header(), stamp));
     } else if (command instanceof SessionCommand.Open open) {
-      return new SessionCommand.Open(open.limits(), open.nonce(), stamp);
+      return new SessionCommand.Open(limits, open.nonce(), stamp);
     }
     return command;
   }

@@ -47,9 +47,13 @@ final class ClientService implements ClientHandler {
     return server.host().identity().cluster();
   }
 
+  private SessionLimits limits() {
+    return LIMITS.withTtl(server.settings().sessionTtl);
+  }
+
   /** Serves a replica until it stops. */
   void add(String name, RaftNode<SessionResult<Bytes>> node, LongPolls polls) {
-    Served served = new Served(node, new SessionGateway<>(node), polls);
+    Served served = new Served(node, new SessionGateway<>(node, limits()), polls);
     groups.put(name, served);
     var unused =
         node.stopped()
@@ -91,7 +95,7 @@ final class ClientService implements ClientHandler {
     return switch (request.kind()) {
       case ADMINISTER -> admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
       case LOCATE -> CompletableFuture.completedFuture(answer(Bytes.utf8(String.join("\n", server.metadata().state().endpoints()))));
-      case SESSION_LIMITS -> inGroup(request, served -> CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(LIMITS.withTtl(server.settings().sessionTtl)))));
+      case SESSION_LIMITS -> inGroup(request, served -> CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits()))));
       case PROPOSE -> inGroup(request, served -> served.propose(request.body()));
       case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
       case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
