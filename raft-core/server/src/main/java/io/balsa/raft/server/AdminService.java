@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import java.util.Optional;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -32,6 +33,11 @@ final class AdminService {
   private final Archives archives;
   private final RaftRuntime.Lane lane;
   private final RaftRuntime.Lane timers;
+
+  /** The deleted groups of the locks, and since when this host knows that they have stopped. Used on {@link #lane}. */
+  private List<GroupRecord> formerLocks = List.of();
+
+  private long formerLocksSeenAt;
 
   /** @param lane the lane of the {@link HostAgent} */
   AdminService(ServerContext server, Replicas replicas, Archives archives, RaftRuntime.Lane lane, RaftRuntime.Lane timers) {
@@ -187,10 +193,24 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     }
     NewGroups groups = newGroups(metadata);
     OptionalLong restoreMillis = request.hasRestoreMillis() ? OptionalLong.of(request.getRestoreMillis()) : OptionalLong.empty();
-    return groups.obstacle(name).orElseGet(() -> {
+    boolean isEmptyLocks = name.equals(ReplicatedLocks.GROUP) && restoreMillis.isEmpty();
+    return groups.obstacle(name).or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty()).orElseGet(() -> {
       groups.create(name, request.getId(), restoreMillis).ifPresent(change::addGroups);
       return "too few hosts have joined";
     });
+  }
+
+  /** Returns the reason to wait while a process may trust a hold of deleted locks. An empty group would grant it again. */
+  private Optional<String> formerHolds(Metadata metadata) {
+    List<GroupRecord> former = metadata.named(ReplicatedLocks.GROUP).toList();
+    long now = server.runtime().nanoTime();
+    if (!former.equals(formerLocks)) {
+      formerLocks = former;
+      formerLocksSeenAt = now;
+    }
+    return former.isEmpty() || now - formerLocksSeenAt >= LockMachine.TRUST_MAX.toNanos()
+        ? Optional.empty()
+        : Optional.of("it waits for a minute, until the holds of the deleted locks have ended");
   }
 
   private NewGroups newGroups(Metadata metadata) {
