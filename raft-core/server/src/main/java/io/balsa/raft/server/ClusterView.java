@@ -106,10 +106,12 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     if (pending.isEmpty() && (metadata.live().stream().anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList())) || placement.nextBalancingStep().isPresent())) {
       pending.add("the groups aren't spread evenly yet");
     }
-    reports.values().stream().flatMap(host -> host.getConfiguredGroupsList().stream()).distinct()
+    // What only some hosts ask for isn't pending, so that a rolling update can wait for readiness between its restarts.
+    List<HostReport> staying = reports.values().stream().filter(host -> !metadata.host(host.getName()).getLeaving()).toList();
+    Controller.common(staying.stream().filter(host -> !metadata.host(host.getName()).getWitness()).map(HostReport::getConfiguredGroupsList)).stream()
         .filter(name -> metadata.version() > 0 && metadata.named(name).findAny().isEmpty())
         .forEach(name -> pending.add("the group " + name + " doesn't exist yet; if it is archived, restore it"));
-    reports.values().stream().flatMap(host -> host.getWantedHostsList().stream()).distinct()
+    Controller.common(staying.stream().map(HostReport::getWantedHostsList)).stream()
         .filter(name -> metadata.version() > 0 && metadata.host(name).getLeaving())
         .forEach(name -> pending.add(name + " isn't a host yet"));
     long cluster = reports.values().stream().mapToLong(HostReport::getCluster).findAny().orElse(0);

@@ -1,4 +1,7 @@
 package io.balsa.raft.server;
+import java.util.stream.Stream;
+import java.util.TreeSet;
+import java.util.SortedSet;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.stream.Collectors;
@@ -103,11 +106,20 @@ final class Controller {
 
   private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
     Set<String> recorded = metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    for (String name : server.settings().machines.keySet()) {
+    // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so stop the update.
+    for (String name : common(metadata.hosts().values().stream().filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness()).map(HostRecord::getDeclaredGroupsList))) {
       if (!recorded.contains(name) && groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
         groups.create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty()).ifPresent(change::addGroups);
       }
     }
+  }
+
+  /** Returns the names that all lists contain; none if there is no list. */
+  static SortedSet<String> common(Stream<List<String>> lists) {
+    return lists.map(TreeSet::new).reduce((all, next) -> {
+      all.retainAll(next);
+      return all;
+    }).orElseGet(TreeSet::new);
   }
 
   private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {

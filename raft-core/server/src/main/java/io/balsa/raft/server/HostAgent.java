@@ -170,7 +170,7 @@ final class HostAgent {
       throw new InvalidConfigException(
           "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
     }
-    HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).build();
+    HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).clearDeclaredGroups().addAllDeclaredGroups(server.settings().machines.keySet()).build();
     if (!own.equals(old)) {
       change.addHosts(own);
     }

@@ -283,7 +283,7 @@ public final class RaftServer implements RaftService {
     }
 
     /**
-     * Declares a group, which the cluster creates unless it exists or was deleted. Declare the same groups on all hosts.
+     * Declares a group, which the cluster creates once all data hosts declare it, unless it exists or was deleted.
      *
      * @param machine opens a new state machine for each start of a replica, in a directory of its own. The server adds the
      *     sessions, and closes the state machine if it is {@link AutoCloseable}
