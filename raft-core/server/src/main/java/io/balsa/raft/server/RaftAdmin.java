@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import java.util.concurrent.TimeoutException;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
@@ -233,7 +234,7 @@ if (!view.current().isEmpty()) {
 
   private void collect(ClusterView view, String endpoint, CompletableFuture<Outcome<Bytes>> answer) {
     try {
-      if (runtime.join(answer) instanceof Outcome.Committed<Bytes> committed) {
+      if (await(answer) instanceof Outcome.Committed<Bytes> committed) {
         HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
         if (report.getCluster() == 0) {
           view.problems().put(endpoint, "belongs to no cluster yet. To join one, its seeds must name a running host");
@@ -269,7 +270,7 @@ if (!view.current().isEmpty()) {
   private String send(String endpoint, AdminRequest.Builder request) {
     Outcome<Bytes> outcome;
     try {
-      outcome = runtime.join(ask(endpoint, request));
+      outcome = await(ask(endpoint, request));
     } catch (CompletionException e) {
       return endpoint + ": " + Hosts.unwrap(e).getMessage();
     }
@@ -282,6 +283,18 @@ if (!view.current().isEmpty()) {
       return answer.result().isEmpty() ? "" : endpoint + ": " + answer.result().toUtf8();
     }
     return endpoint + ": it knows no leader of the metadata group";
+  }
+
+  /** Like {@link CompletableFuture#join}, but in limited time: no dialer ends a request to the server in this process. */
+  private Outcome<Bytes> await(CompletableFuture<Outcome<Bytes>> answer) {
+    try {
+      if (runtime.await(answer, REQUEST_TIMEOUT)) {
+        return answer.join();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throw new CompletionException(new TimeoutException("no response in time"));
   }
 
   private CompletableFuture<Outcome<Bytes>> ask(String endpoint, AdminRequest.Builder request) {
