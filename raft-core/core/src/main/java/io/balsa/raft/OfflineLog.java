@@ -88,6 +88,22 @@ public final class OfflineLog {
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
     
-    return StoredGroups.makeOnlyVoter(log, snapshots, group, self, lastApplied, data);
+    return makeOnlyVoter(log, snapshots, group, self, lastApplied, data, 0);
+  }
+
+  /**
+   * Like the other method, for a node that may have missed an earlier recovery.
+   *
+   * @param knownEpoch the highest {@linkplain EntryId#epoch epoch} that the group is known to have had. The new one is higher
+   */
+  public static MembershipEntry makeOnlyVoter(
+      LogStore log,
+      SnapshotStore snapshots,
+      GroupId group,
+      NodeId self,
+      Optional<EntryId> lastApplied,
+      Function<Membership, Membership.Data> data,
+      long knownEpoch) {
+    return StoredGroups.makeOnlyVoter(log, snapshots, group, self, lastApplied, data, knownEpoch);
   }
 }

@@ -98,7 +98,8 @@ public final class StoredGroups {
       GroupId group,
       NodeId self,
       Optional<EntryId> lastApplied,
-      Function<Membership, Membership.Data> data) {
+      Function<Membership, Membership.Data> data,
+      long knownEpoch) {
     RestoredState restored = log.open(group);
     if (restored.lastIndex() == 0 && restored.base().equals(SnapshotMeta.NONE)) {
       throw new StorageException(
@@ -113,7 +114,7 @@ public final class StoredGroups {
           group + ": a witness has no data. Recover another member. Nothing was written");
     }
     recovery.write().map(List::of).ifPresent(log::persist);
-    long term = Epochs.firstTermAfter(Epochs.of(recovered.hardState().term()), self.value());
+    long term = Epochs.firstTermAfter(Math.max(knownEpoch, Epochs.of(recovered.hardState().term())), self.value());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
     // The group's version must not fall, although a removed node has no recorded one.

@@ -67,7 +67,7 @@ final class AdminService {
       case DELETE_GROUP -> change(request, (metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
       case UNDELETE_GROUP -> change(request, (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
       case DECLARE_LOST -> change(request, (metadata, change) -> declareLost(metadata, change, request.getDeclareLost().getNamesList()));
-      case RECOVER -> onReplica(request.getRecover(), replica -> replicas.recover(replica.getGroup(), replica.getEpoch()));
+      case RECOVER -> onReplica(request.getRecover(), replica -> replicas.recover(replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
       case DISCARD -> onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
       case REQUEST_NOT_SET -> throw new IllegalArgumentException("this host is too old for the request; upgrade it");
     };

@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import java.util.stream.Collectors;
 import java.util.Comparator;
 import java.util.List;
@@ -67,7 +68,13 @@ record Recovery(ClusterView view, Set<String> lost) {
     if (copies.stream().anyMatch(candidate -> canBeElected(candidate, copies))) {
       return new Wait("a majority of " + name + " has its data, but elects no leader. See the logs of " + members.voters());
     }
-    return new Send(survivor.host(), AdminRequest.newBuilder().setRecover(replica(survivor)));
+    return new Send(survivor.host(), AdminRequest.newBuilder().setRecover(replica(survivor).setKnownEpoch(knownEpoch(survivor.report().getGroup()))));
+  }
+
+  /** The survivor may have missed a recovery. If it repeated that epoch, the metadata would take it for a rival, and replace it. */
+  private long knownEpoch(long group) {
+    long recorded = view.metadata().groups().getOrDefault(group, GroupRecord.getDefaultInstance()).getEpoch();
+    return view.copies(group).stream().mapToLong(copy -> copy.report().getEpoch()).reduce(recorded, Math::max);
   }
 
   /** A replica with a longer log denies its vote, also if it is a witness. */

@@ -260,8 +260,8 @@ return Optional.empty();
     }
   }
 
-  /** Makes a replica the only voter of its group, in a new epoch and timeline. */
-  void recover(long group, long epoch) {
+  /** Makes a replica the only voter of its group, in a new timeline, and in an epoch after its own and the known one. */
+  void recover(long group, long epoch, long knownEpoch) {
     Replica replica = requireLeaderless(group, epoch);
     String name = group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
     log.warn("{}: becoming the only voter of {}, as an administrator has requested", server.name(), name);
@@ -271,7 +271,7 @@ return Optional.empty();
     Consumer<StateMachine<?>> recovery =
         machine -> {
           Optional<EntryId> applied = machine instanceof DurableStateMachine<?> durable ? Optional.of(durable.lastApplied()) : Optional.empty();
-          host.useStores(replica.id(), (store, snapshots) -> OfflineLog.makeOnlyVoter(store, snapshots, replica.id(), server.settings().self, applied, data));
+          host.useStores(replica.id(), (store, snapshots) -> OfflineLog.makeOnlyVoter(store, snapshots, replica.id(), server.settings().self, applied, data, knownEpoch));
         };
     try {
       if (group == Metadata.GROUP) {
