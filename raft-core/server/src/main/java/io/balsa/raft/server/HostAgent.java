@@ -88,6 +88,7 @@ final class HostAgent {
 
   private void reconcile(RaftNode<Boolean> node) {
     Metadata metadata = server.metadata().state();
+    requireRecordedKind(metadata.host(server.name()));
     MetadataChange.Builder change = metadata.change();
     moves.values().removeIf(CompletableFuture::isDone);
     for (GroupRecord group : metadata.groups().values()) {
@@ -112,6 +113,14 @@ final class HostAgent {
     }
     if (!Metadata.isEmpty(change) && status.leader().isPresent()) {
       proposal = node.propose(Protobuf.encode(change)).thenAccept(this::wakeIfCommitted);
+    }
+  }
+
+  /** A host that has lost its disk must not open replicas of the wrong kind. */
+  private void requireRecordedKind(HostRecord record) {
+    if (record.hasWitness() && record.getWitness() != server.settings().isWitness) {
+      throw new InvalidConfigException(
+          "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
     }
   }
 
@@ -166,10 +175,6 @@ final class HostAgent {
       return;
     }
     boolean isWitness = server.settings().isWitness;
-    if (old.hasWitness() && old.getWitness() != isWitness) {
-      throw new InvalidConfigException(
-          "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
-    }
     HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).clearDeclaredGroups().addAllDeclaredGroups(server.settings().machines.keySet()).build();
     if (!own.equals(old)) {
       change.addHosts(own);

@@ -430,7 +430,7 @@ public final class RaftServer implements RaftService {
      * Starts the server, and blocks until it has opened its replicas. Doesn't wait for other hosts. Closes everything on failure.
      * A replica that can't be opened is logged, and shown by {@link RaftAdmin#status}.
      *
-     * @throws InvalidConfigException if the directory belongs to another host, or the server can't listen on its endpoint
+     * @throws InvalidConfigException if the directory belongs to another host or kind of host, or the server can't listen on its endpoint
      * @throws StorageException if the directory is in use or damaged
      */
     public RaftServer start() {

@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.spi.RaftRuntime;
@@ -18,10 +19,12 @@ final class ReplicaFiles {
    *   state/ID/          the directory of a state machine
    *   groups/ID          contains the name of a group, whose replica runs even while the metadata is unavailable
    *   deleted/ID         the same for a deleted group, whose data is kept for a while, and during a restore
+   *   kind               whether the replicas are those of a data host or of a witness
    *   superseded/        see SupersededReplicas
    */
   private static final String RUNNING = "groups";
   private static final String DELETED = "deleted";
+  private static final String KIND = "kind";
 
   private final Disk disk;
   private final Path root;
@@ -44,6 +47,20 @@ final class ReplicaFiles {
     this.running = onDisk(() -> list(root.resolve(RUNNING)));
     this.deleted = onDisk(() -> list(root.resolve(DELETED)));
     deleted.keySet().removeAll(running.keySet());
+    String kind = server.settings().isWitness ? "witness" : "data host";
+    String stored = onDisk(() -> storedKind(kind));
+    if (!stored.equals(kind)) { // A witness in the place of a data host would acknowledge commands, and discard them.
+      throw new InvalidConfigException(
+          "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory".formatted(root, stored, kind, server.name()));
+    }
+  }
+
+  /** A directory without replicas takes the configured kind. */
+  private String storedKind(String configured) throws IOException {
+    if (running.isEmpty() && deleted.isEmpty()) {
+      disk.replace(root, KIND, Bytes.utf8(configured).toByteArray());
+    }
+    return Bytes.wrap(disk.read(root.resolve(KIND))).toUtf8();
   }
 
   private SortedMap<Long, String> list(Path directory) throws IOException {
