@@ -27,7 +27,7 @@ public final class AdminCommand {
         set-replicas COUNT          sets the number of voters in each group
         create-group NAME           also: delete-group, undelete-group
         restore-group NAME [TIME]   creates it from the archive, up to a time like 2030-01-31T12:00:00Z
-        recover LOST_HOST[,...]     recovers groups without a majority; CAN LOSE COMMANDS
+        recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS
 
         --json                      prints the status as JSON
         --timeout=SECONDS           gives up after this time (default: 30)
@@ -104,7 +104,7 @@ public final class AdminCommand {
       case "undelete-group/1" -> admin.undeleteGroup(args.get(0));
       case "restore-group/1" -> admin.restoreGroup(args.get(0), Instant.MAX);
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
-      case "recover/1" -> out.println("recovered: " + admin.recover(List.of(args.get(0).split(","))));
+      case "recover/0", "recover/1" -> out.println("recovered: " + admin.recover(args.stream().flatMap(lost -> Stream.of(lost.split(","))).toList()));
       default -> throw new IllegalArgumentException("there is no command " + command + " with " + args.size() + " arguments");
     }
     return 0;
