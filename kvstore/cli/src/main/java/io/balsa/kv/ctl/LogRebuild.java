@@ -4,6 +4,7 @@ import io.balsa.kv.state.store.FileTree;
 import io.balsa.raft.file.FileLogAudit;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
@@ -30,9 +31,11 @@ final class LogRebuild {
 
   /** Replaces the damaged log with its readable entries, and returns the new path of the damaged log. */
   static Path replace(Path directory, FileLogAudit audit) throws IOException {
+    Optional<Bytes> identity = audit.identity(); // Without it, the log would count as restored.
     Path rebuilt = directory.resolveSibling(directory.getFileName() + ".rebuilding");
     FileTree.delete(rebuilt);
     try (LogStore store = FileLogStore.at(rebuilt)) {
+      identity.ifPresent(store::writeIdentity);
       audit.groups().forEach((group, old) -> write(store, audit, group, old));
     }
     Path retained = directory.resolveSibling(directory.getFileName() + ".damaged-1");

@@ -178,6 +178,7 @@ final class LogCommandTest {
     assertThat(contents(filesIn(member).resolve("log.damaged-1")))
         .containsExactlyElementsOf(before);
     try (LogStore store = store(log)) {
+      assertThat(store.readIdentity()).contains(Bytes.utf8("of a directory"));
       RestoredState repaired = store.open(GroupId.DEFAULT);
       assertThat(repaired.incarnation()).isEqualTo(2);
       assertThat(repaired.hardState())
@@ -185,6 +186,15 @@ final class LogCommandTest {
       assertThat(store.read(GroupId.DEFAULT, 1, ENTRIES, 1 << 20))
           .isEqualTo(entries().subList(0, 24));
     }
+  }
+
+  @Test
+  void damagedIdentityIsReportedAndNotRepaired() throws IOException {
+    Path member = member(0);
+    Files.writeString(filesIn(member).resolve("log/identity"), "garbage");
+
+    Ctl.expectFailure(
+        "identity is damaged", "log", "repair", member.toString(), "--lose-what-follows");
   }
 
   @Test
@@ -210,6 +220,7 @@ final class LogCommandTest {
     Files.writeString(filesIn(member).resolve("identity"), "of a member\n");
     List<Entry> entries = entries();
     try (LogStore store = store(filesIn(member).resolve("log"))) {
+      store.writeIdentity(Bytes.utf8("of a directory"));
       store.open(GroupId.DEFAULT);
       HardState hardState = new HardState(3, Optional.of(NodeId.of("b")));
       persist(store, Optional.of(hardState), Optional.of(SnapshotMeta.initial(MEMBERS)), List.of());

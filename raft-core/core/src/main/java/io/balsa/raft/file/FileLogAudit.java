@@ -3,6 +3,7 @@ package io.balsa.raft.file;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.StoreFormatFile;
 import io.balsa.raft.file.log.ReadOnlyLog;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;
@@ -52,6 +53,11 @@ public final class FileLogAudit implements AutoCloseable {
   /** Throws {@link StorageException} if the directory isn't a log, has another format, or is in use. */
   public static FileLogAudit open(Disk disk, Path directory) {
     return new FileLogAudit(ReadOnlyLog.open(disk, directory));
+  }
+
+  /** Returns the bytes of {@link FileLogStore#readIdentity}, and throws like it. */
+  public Optional<Bytes> identity() {
+    return log.identity();
   }
 
   public boolean isDamaged() {

@@ -1,7 +1,9 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.RestoredState;
@@ -68,6 +70,7 @@ public final class ReadOnlyLog implements AutoCloseable {
   private void recover(LogRecovery recovery) {
     try {
       recovery.recover();
+      var unused = identity();
     } catch (StorageException | InvariantViolation e) {
       corruption = Optional.of(String.valueOf(e.getMessage()));
     }
@@ -80,6 +83,10 @@ public final class ReadOnlyLog implements AutoCloseable {
                 readable.put(group, index);
               }
             });
+  }
+
+  public Optional<Bytes> identity() {
+    return IdentityFile.read(directory.disk(), directory.path());
   }
 
   public Optional<String> corruption() {
