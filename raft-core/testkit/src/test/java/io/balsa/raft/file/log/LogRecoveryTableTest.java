@@ -171,10 +171,10 @@ final class LogRecoveryTableTest {
     write(1, 3);
     replaceStore("balsa file log, format 4, id 00000000000000ff\n");
     assertRejected(
-        "has format 4, written by an older version of Balsa; this version reads only format 6");
-    replaceStore("balsa file log, format 7, id 00000000000000ff\n");
+        "has format 4, written by an older version of Balsa; this version reads only format 7");
+    replaceStore("balsa file log, format 8, id 00000000000000ff\n");
     assertRejected(
-        "has format 7, written by a newer version of Balsa; this version reads only format 6");
+        "has format 8, written by a newer version of Balsa; this version reads only format 7");
     replaceStore("balsa snapshots, format 3, id 00000000000000ff\n");
     assertRejected("contains 'balsa snapshots', not 'balsa file log'");
   }
