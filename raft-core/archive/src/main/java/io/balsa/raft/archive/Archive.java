@@ -1,5 +1,6 @@
 package io.balsa.raft.archive;
 
+import java.util.function.UnaryOperator;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
@@ -34,6 +35,11 @@ public final class Archive {
   /** Returns a view whose cursors fetch up to eight segments at the same time, to hide the latency of a remote store. */
   public Archive withReadAhead(Executor executor) {
     return new Archive(store, envelope, Optional.of(executor));
+  }
+
+  /** Returns a view that uses the store through a decorator, for example to limit the duration of calls. */
+  public Archive through(UnaryOperator<ObjectStore> decorator) {
+    return new Archive(decorator.apply(store), envelope, readAhead);
   }
 
   /** Returns all timelines in the order of their start. A parent precedes its children even if its clock was ahead. */

@@ -32,6 +32,8 @@ final class Archives {
   private static final Logger log = LoggerFactory.getLogger(Archives.class);
   private static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  final ArchiveReads reads;
+
   private final ServerContext server;
   private final Map<String, Archiver> archivers = new ConcurrentHashMap<>();
 
@@ -40,6 +42,7 @@ final class Archives {
 
   Archives(ServerContext server) {
     this.server = server;
+    this.reads = new ArchiveReads(server.runtime());
   }
 
   private Optional<Archive> of(String group) {
@@ -80,7 +83,7 @@ final class Archives {
   /** An empty group in place of an archived one would look like a loss of all data. */
   void requireEmpty(String name) {
     Optional<Archive> archive = of(name);
-    if (archive.isPresent() && !read(name, () -> archive.get().timelineIds()).isEmpty()) {
+    if (archive.isPresent() && !read(name, () -> archive.get().through(reads::limit).timelineIds()).isEmpty()) {
       throw new IllegalStateException("the archive already contains " + name + ". Call RaftAdmin.restoreGroup, or use an empty archive");
     }
   }
@@ -88,7 +91,7 @@ final class Archives {
   /** Returns the timeline that contains this moment. */
   TimelineReader reader(String name, long timeMillis) {
     Archive archive = of(name).orElseThrow(() -> new IllegalStateException(server.name() + " has no archive; see RaftServer.Builder.archive"));
-    return read(name, () -> archive.readAt(timeMillis));
+    return read(name, () -> archive.through(reads::limit).readAt(timeMillis));
   }
 
   /** Fills the empty stores and state machine of a group's first voter. */

@@ -207,6 +207,7 @@ public final class RaftServer implements RaftService {
       return;
     }
     client.close();
+    archives.reads.close();
     flushArchives();
     CompletableFuture<Void> idle = lane.shutdown();
     context.host().close();
