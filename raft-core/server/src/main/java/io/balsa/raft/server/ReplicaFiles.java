@@ -1,4 +1,6 @@
 package io.balsa.raft.server;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.function.Predicate;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
@@ -40,10 +42,10 @@ final class ReplicaFiles {
     T run() throws IOException;
   }
 
-  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane) {
+  ReplicaFiles(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
     this.disk = server.settings().disk;
     this.root = server.settings().directory;
-    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane));
+    this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
     this.running = onDisk(() -> list(root.resolve(RUNNING)));
     this.deleted = onDisk(() -> list(root.resolve(DELETED)));
     deleted.keySet().removeAll(running.keySet());

@@ -72,7 +72,7 @@ final class Replicas {
     this.archives = archives;
     this.timers = timers;
     this.listener = listener;
-    this.files = new ReplicaFiles(server, lane);
+    this.files = new ReplicaFiles(server, lane, this::isHealthy);
   }
 
   /** Returns this host's replica of the metadata group; empty until the host belongs to a cluster. Thread-safe. */
@@ -211,16 +211,25 @@ if (metadata.host(server.name()).getDirectory() != host.identity().directory()) 
 return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
 }
 for (GroupRecord group : metadata.live()) {
-Replica replica = open.get(group.getId());
-boolean isReady = replica != null && replica.isRunning() && replica.status().leader().isPresent() && !replica.isBlank() && replica.status().committedMembership().isVoter(server.settings().self);
-if (!isReady && group.getPlacesList().contains(server.name())) {
+if (!isReady(group) && group.getPlacesList().contains(server.name())) {
 return Optional.of("its replica of " + group.getName() + " has no leader, or hasn't caught up");
 }
 }
 return Optional.empty();
 }
 
-/** Stops a replica, and keeps its data. */
+private boolean isReady(GroupRecord group) {
+    Replica replica = open.get(group.getId());
+    return replica != null && replica.isRunning() && replica.status().leader().isPresent() && !replica.isBlank() && replica.status().committedMembership().isVoter(server.settings().self);
+  }
+
+  /** Returns whether a group is gone for good, or has arrived at its places, as far as this host can see. */
+  private boolean isHealthy(GroupRecord group) {
+    return group.getState() == GroupRecord.State.PURGED
+        || (group.getState() == GroupRecord.State.LIVE && Metadata.isSettled(group) && (isReady(group) || !group.getPlacesList().contains(server.name())));
+  }
+
+  /** Stops a replica, and keeps its data. */
   void close(long group) {
     Optional.ofNullable(open.get(group)).map(Replica::closer).ifPresent(Runnable::run);
     open.remove(group);

@@ -1,5 +1,7 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.function.Predicate;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
@@ -33,17 +35,19 @@ final class SupersededReplicas {
   private final RaftRuntime.Lane lane;
   private final Disk disk;
   private final Path root;
+  private final Predicate<GroupRecord> isHealthy;
 
-    private SupersededReplicas(ServerContext server, RaftRuntime.Lane lane) {
+    private SupersededReplicas(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
     this.server = server;
     this.lane = lane;
+    this.isHealthy = isHealthy;
     this.disk = server.settings().disk;
     this.root = server.settings().directory.resolve("superseded");
   }
 
   /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
-  static SupersededReplicas open(ServerContext server, RaftRuntime.Lane lane) throws IOException {
-    SupersededReplicas copies = new SupersededReplicas(server, lane);
+  static SupersededReplicas open(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) throws IOException {
+    SupersededReplicas copies = new SupersededReplicas(server, lane, isHealthy);
     copies.disk.createDirectories(copies.root);
     copies.disk.list(copies.root).forEach(name -> copies.deleteLater(copies.root.resolve(name)));
     return copies;
@@ -112,12 +116,21 @@ final class SupersededReplicas {
     }
   }
 
+  private static boolean isCopyOf(GroupRecord group, Path copy) {
+    return String.valueOf(copy.getFileName()).matches(GroupId.of(group.getId()) + "[-.].*");
+  }
+
+  /** While its group isn't healthy, a copy may be the last one, so its retention begins again. */
   private void deleteLater(Path copy) {
     lane.schedule(
         server.settings().retention,
         () -> {
           try {
-            disk.deleteAll(copy);
+            if (server.metadata().state().groups().values().stream().anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
+              disk.deleteAll(copy);
+            } else {
+              deleteLater(copy);
+            }
           } catch (IOException e) {
             log.warn("{}: can't delete {}", server.name(), copy, e);
           }
