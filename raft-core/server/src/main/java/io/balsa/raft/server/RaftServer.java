@@ -180,8 +180,8 @@ public final class RaftServer implements RaftService {
       return Optional.of("the server has stopped");
     }
     Builder settings = context.settings();
-    // A rolling update that adds this host must go on, because only the leader's configuration counts.
-    if (!settings.wantedHosts.isEmpty() && (!settings.wantedHosts.containsKey(settings.self) || client.hosts.isOutside(settings.endpoint()))) {
+    // Only the leader's list counts: a rolling update that adds this host must go on, and one that removes it must wait for its voters.
+    if (!settings.wantedHosts.isEmpty() && client.hosts.isOutside(settings.endpoint())) {
       return Optional.empty(); // It only acts as a client.
     }
     return replicas.whyNotReady(context.metadata().state());

@@ -211,7 +211,9 @@ if (metadata.host(server.name()).getDirectory() != host.identity().directory()) 
 return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
 }
 for (GroupRecord group : metadata.live()) {
-if (!isReady(group) && group.getPlacesList().contains(server.name())) {
+Replica replica = open.get(group.getId());
+      boolean stillVotes = replica != null && group.getHoldersList().contains(server.name()) && replica.status().committedMembership().isVoter(server.settings().self);
+      if (!isReady(group) && (stillVotes || group.getPlacesList().contains(server.name()))) {
 return Optional.of("its replica of " + group.getName() + " has no leader, or hasn't caught up");
 }
 }
