@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.TreeSet;
 import java.util.SortedSet;
@@ -35,6 +36,9 @@ final class Controller {
 
   /** When this process first saw each deleted group. A jump of the wall clock must not end the retention. */
   private final Map<Long, Long> deletionSeenAt = new HashMap<>();
+
+  /** The last logged groups that only some hosts declare, with the other hosts. */
+  private Map<String, List<String>> lastUndeclared = Map.of();
 
   Controller(ServerContext server, Archives archives) {
     this.server = server;
@@ -107,11 +111,20 @@ final class Controller {
   private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
     Set<String> recorded = metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
     // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so stop the update.
-    for (String name : common(metadata.hosts().values().stream().filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness()).map(HostRecord::getDeclaredGroupsList))) {
-      if (!recorded.contains(name) && groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
+    List<HostRecord> hosts = metadata.hosts().values().stream().filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness()).toList();
+    Map<String, List<String>> undeclared = new TreeMap<>();
+    for (String name : hosts.stream().flatMap(host -> host.getDeclaredGroupsList().stream()).filter(declared -> !recorded.contains(declared)).distinct().sorted().toList()) {
+      List<String> lacking = hosts.stream().filter(host -> !host.getDeclaredGroupsList().contains(name)).map(HostRecord::getName).toList();
+      if (!lacking.isEmpty()) {
+        undeclared.put(name, lacking);
+      } else if ( groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
         groups.create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty()).ifPresent(change::addGroups);
       }
     }
+    if (!undeclared.isEmpty() && !undeclared.equals(lastUndeclared)) {
+      log.warn("{}: not creating these groups until the listed hosts declare them, too: {}", server.name(), undeclared);
+    }
+    lastUndeclared = undeclared;
   }
 
   /** Returns the names that all lists contain; none if there is no list. */
