@@ -1,4 +1,5 @@
 package io.balsa.raft.server;
+import io.balsa.raft.spi.Transport;
 import java.util.stream.Stream;
 import java.util.concurrent.atomic.AtomicLong;
 import io.balsa.raft.model.Bytes;
@@ -34,6 +35,13 @@ final class Hosts {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(3);
   private static final long FORGET_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** The requests of the application's groups leave a quarter of a connection to the locks, whose renewals can't wait. */
+  private static final long IN_FLIGHT_BYTES_MAX = Transport.ClientHandler.BYTES_MAX * 3L / 2;
+
+  /** Covers the header of a request, and what a connection counts for it. */
+  private static final long OVERHEAD_BYTES = 1280;
+
+  private final Map<String, Long> inFlightBytes = new ConcurrentHashMap<>();
   private final Dialer dialer;
   private final RaftRuntime runtime;
   private final List<String> seeds;
@@ -94,8 +102,20 @@ final class Hosts {
     CompletableFuture<Response> response =
         local.isPresent() && local.get().endpoint().equals(host)
             ? local.get().execute(request, true)
-            : dialer.request(host, request.encode(expected), timeout).thenApply(Response::decode);
+            : dial(host, request, expected, timeout).thenApply(Response::decode);
     return response.thenApply(received -> checkCluster(host, received, expected != 0));
+  }
+
+  private CompletableFuture<Bytes> dial(String host, Request request, long expected, Duration timeout) {
+    if (request.group().equals(ReplicatedLocks.GROUP)) {
+      return dialer.request(host, request.encode(expected), timeout);
+    }
+    long size = OVERHEAD_BYTES + request.body().size() + request.known().size();
+    CompletableFuture<Bytes> response =
+        inFlightBytes.merge(host, size, Long::sum) > IN_FLIGHT_BYTES_MAX
+            ? CompletableFuture.failedFuture(new ConnectException("too many requests are in flight"))
+            : dialer.request(host, request.encode(expected), timeout);
+    return response.whenComplete((body, failure) -> inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
   }
 
   /** @param wasExpected whether the request named the cluster, so that a foreign host has refused it */
