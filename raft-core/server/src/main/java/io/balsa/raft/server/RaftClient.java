@@ -1,5 +1,7 @@
 package io.balsa.raft.server;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.session.RaftSession;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class RaftClient implements RaftService {
+  private static final Logger log = LoggerFactory.getLogger(RaftClient.class);
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
 /** An idle client also learns of new hosts, before all that it knows are replaced. */
@@ -129,7 +132,11 @@ final Calls calls;
   public void close() {
     closing.complete(null);
     for (Runnable task = closingTasks.poll(); task != null; task = closingTasks.poll()) {
-      task.run();
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        log.error("a task of beforeClose has failed", e);
+      }
     }
     long deadline = runtime.nanoTime() + CLOSE_PATIENCE.toNanos();
     await(locks.client.close(), deadline);

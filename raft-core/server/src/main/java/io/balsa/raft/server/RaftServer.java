@@ -200,19 +200,24 @@ public final class RaftServer implements RaftService {
     return stopped.copy();
   }
 
-  /** Closes the client within this server, transfers its leaderships, and closes the state machines. Blocks; idempotent. */
+  /** Closes the client within this server, transfers its leaderships, and closes the state machines. Blocks; idempotent. In a callback of a replica, it throws an {@link IllegalStateException}; repeat it on another thread. */
   @Override
   public void close() {
     if (isClosing.getAndSet(true)) {
       return;
     }
-    client.close();
-    archives.reads.close();
-    flushArchives();
-    CompletableFuture<Void> idle = lane.shutdown();
-    context.host().close();
-    context.runtime().join(idle);
-    List.copyOf(replicas.open.keySet()).forEach(replicas::close);
+    try {
+      client.close();
+      archives.reads.close();
+      flushArchives();
+      lane.shutdown();
+      context.host().close();
+      lane.close();
+      List.copyOf(replicas.open.keySet()).forEach(replicas::close);
+    } catch (RuntimeException | Error e) {
+      isClosing.set(false); // Each step can be repeated.
+      throw e;
+    }
     timers.close();
     stopped.complete(null);
     closeRuntime.run();
