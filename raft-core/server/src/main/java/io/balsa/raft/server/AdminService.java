@@ -81,7 +81,7 @@ final class AdminService {
         .thenApply(
             done -> {
               HostIdentity identity = server.host().identity();
-              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setNanos(server.runtime().nanoTime()).setMetadata(server.metadata().state().toSnapshot());
+              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setNanos(server.runtime().nanoTime()).setMetadata(server.metadata().state().toReport());
               report.addAllConfiguredGroups(server.settings().machines.keySet());
 server.settings().wantedHosts.keySet().forEach(host -> report.addWantedHosts(host.value()));
 reports.forEach(replica -> report.addReplicas(replica.join()));

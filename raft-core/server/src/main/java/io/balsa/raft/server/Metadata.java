@@ -1,4 +1,6 @@
 package io.balsa.raft.server;
+import java.util.stream.Collectors;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.List;
 import java.util.Objects;
@@ -42,6 +44,13 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
 
   MetadataChange toSnapshot() {
     return change().setAdministered(administered).setReplicas(replicas).addAllHosts(hosts.values()).addAllGroups(groups.values()).build();
+  }
+
+  /** Leaves out the purged groups, whose number has no bound, unless a host declares them or must still stop them. */
+  MetadataChange toReport() {
+    Set<String> declared = hosts.values().stream().flatMap(host -> host.getDeclaredGroupsList().stream()).collect(Collectors.toSet());
+    List<GroupRecord> shown = groups.values().stream().filter(group -> group.getState() != State.PURGED || group.getHoldersCount() > 0 || declared.contains(group.getName())).toList();
+    return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
   }
 
   /** Returns an empty change, which takes effect only on this state. */

@@ -142,7 +142,7 @@ public final class RaftAdmin {
   private List<GroupRecord> known(String name) {
     List<GroupRecord> groups = current().named(name).toList();
     if (groups.isEmpty()) {
-      throw new IllegalStateException("there is no group " + name + ". Nothing was changed");
+      throw new IllegalStateException("there is no group " + name + ", or its data is gone. Nothing was changed");
     }
     return groups;
   }
