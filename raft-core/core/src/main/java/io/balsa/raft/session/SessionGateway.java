@@ -1,5 +1,6 @@
 package io.balsa.raft.session;
 
+import java.util.function.Predicate;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
@@ -16,11 +17,14 @@ import java.util.concurrent.CompletableFuture;
 public final class SessionGateway<R> {
   private final RaftNode<SessionResult<R>> node;
   private final SessionLimits limits;
+  private final Predicate<Bytes> isReserved;
 
   /** Guarded by the monitor of this object. */
   private final EstimatedLogTime time;
 
-  public SessionGateway(RaftNode<SessionResult<R>> node, SessionLimits limits) {
+  /** @param isReserved tells the commands of the state machine that only members may propose. Must not block */
+  public SessionGateway(RaftNode<SessionResult<R>> node, SessionLimits limits, Predicate<Bytes> isReserved) {
+    this.isReserved = isReserved;
     this.node = node;
     this.limits = limits;
     this.time = new EstimatedLogTime(new NodeTimer(node));
@@ -43,6 +47,10 @@ public final class SessionGateway<R> {
   }
 
   private SessionCommand restamp(SessionCommand command, long stamp) {
+    if ((command instanceof SessionCommand.Numbered inSession && isReserved.test(inSession.command()))
+        || (command instanceof SessionCommand.WithoutSession bare && isReserved.test(bare.command()))) {
+      throw new IllegalStateException("only members may propose this command");
+    }
     if (command instanceof SessionCommand.Numbered numbered) {
       return new SessionCommand.Numbered(
           restamp(numbered.header(), stamp), numbered.number(), numbered.command());

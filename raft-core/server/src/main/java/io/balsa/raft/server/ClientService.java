@@ -53,7 +53,7 @@ final class ClientService implements ClientHandler {
 
   /** Serves a replica until it stops. */
   void add(String name, RaftNode<SessionResult<Bytes>> node, LongPolls polls) {
-    Served served = new Served(node, new SessionGateway<>(node, limits()), polls);
+    Served served = new Served(node, new SessionGateway<>(node, limits(), command -> name.equals(ReplicatedLocks.GROUP) && LockMachine.isExpiry(command)), polls);
     groups.put(name, served);
     var unused =
         node.stopped()

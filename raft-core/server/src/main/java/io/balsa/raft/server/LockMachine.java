@@ -60,9 +60,6 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
   private volatile LockTable table;
   private volatile long epoch;
 
-  /** A mix of the ids of all leases so far. It is the id of the next barrier, so that no client can name that. */
-  private long secret;
-
   LockMachine(long bytesMax) {
     this.bytesMax = bytesMax;
     this.table = new LockTable(bytesMax);
@@ -106,6 +103,15 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     return Bytes.EMPTY;
   }
 
+  /** Returns whether a command ends leases. Only {@link LockExpiry} may do so, or a client could end the barrier. */
+  static boolean isExpiry(Bytes command) {
+    try {
+      return decode(LocksWire.Command.parser(), command).hasExpire();
+    } catch (CommandRefusedException e) {
+      return false;
+    }
+  }
+
   private static boolean isValid(Update update) {
     return update.getTtlNanos() >= TTL_MIN.toNanos()
         && update.getTtlNanos() <= TTL_MAX.toNanos()
@@ -120,10 +126,9 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
   private void startEpoch(Entry entry, long micros) {
     LockTable next = new LockTable(bytesMax);
     next.lastToken = Math.max(table.lastToken + LOST_GRANTS_MAX, micros + CLOCK_MARGIN_MICROS);
-    next.barrier = secret;
+    next.barrier = 0L;
     next.put(
         Lease.newBuilder()
-            .setId(secret)
             .setOpenedAt(entry.index())
             .setSequence(Long.MAX_VALUE) // No update can renew it.
             .setTtlNanos(TRUST_MAX.toNanos())
@@ -148,9 +153,6 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
             .setTtlNanos(update.getTtlNanos())
             .setSeenToken(update.getSeenToken());
     table.put(lease.build());
-    if (known == null) {
-      secret = 31 * (secret + update.getLease());
-    }
     Owner owner = Objects.requireNonNull(table.find(update.getLease()));
     UpdateResult.Builder result = UpdateResult.newBuilder().setOpenedAt(openedAt);
     update.getReleasesList().forEach(number -> table.release(owner, number));
@@ -202,7 +204,6 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     SnapshotHeader.Builder header =
         SnapshotHeader.newBuilder()
             .setEpoch(epoch)
-            .setSecret(secret)
             .setLastToken(table.lastToken)
             .setLastPosition(table.lastPosition)
             .setLeases(leases.size())
@@ -234,8 +235,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     }
     table = restored;
     epoch = header.getEpoch();
-    secret = header.getSecret();
-  }
+    }
 
   private static <M> M read(Parser<M> parser, DataInputStream snapshot) throws IOException {
     M message = parser.parseDelimitedFrom(snapshot);

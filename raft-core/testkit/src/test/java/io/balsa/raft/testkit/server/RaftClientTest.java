@@ -238,7 +238,7 @@ final class RaftClientTest {
           public void after(long nanos, Runnable task) {}
         };
     RaftSession<Bytes> hasty =
-        runtime.join(RaftSession.open(new SessionGateway<>(node("a"), SessionLimits.DEFAULT)::propose, SessionLimits.DEFAULT, fast));
+        runtime.join(RaftSession.open(new SessionGateway<>(node("a"), SessionLimits.DEFAULT, command -> false)::propose, SessionLimits.DEFAULT, fast));
     for (int i = 0; i < 50; i++) {
       runtime.join(hasty.propose(DRAW));
     }
