@@ -1,5 +1,6 @@
 package io.balsa.raft.objects;
 
+import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.Proxies.Encoded;
@@ -132,7 +133,7 @@ public final class ReplicatedObject<T> {
 
   /** Like {@link #sync()}, but with another consistency for queries. */
   public T sync(ReadMode mode) {
-    return proxies.create(call -> block(call, send(call, mode, group.client().timeout())));
+    return proxies.create(call -> block(call, () -> send(call, mode, group.client().timeout())));
   }
 
   /**
@@ -144,7 +145,7 @@ public final class ReplicatedObject<T> {
    */
   public T during(LeaderTerm term) {
     return proxies.create(
-        call -> block(call, send(call.during(term), ReadMode.LINEARIZABLE, NO_TIMEOUT)));
+        call -> block(call, () -> send(call.during(term), ReadMode.LINEARIZABLE, NO_TIMEOUT)));
   }
 
   /**
@@ -158,7 +159,7 @@ public final class ReplicatedObject<T> {
     return proxies.create(
         call -> {
           try {
-            return block(call, send(call, ReadMode.LINEARIZABLE, NO_TIMEOUT, session));
+            return block(call, () -> send(call, ReadMode.LINEARIZABLE, NO_TIMEOUT, session));
           } catch (SessionException e) {
             if (e.reason() == SessionException.Reason.RESULT_EVICTED) {
               session.end();
@@ -252,7 +253,7 @@ public final class ReplicatedObject<T> {
 
   /** Returns the object for the queries that follow a change. They have no timeout, because the change isn't reported again. */
   T forListener() {
-    return proxies.forQueries(call -> block(call, send(call, ReadMode.LOCAL, NO_TIMEOUT)));
+    return proxies.forQueries(call -> block(call, () -> send(call, ReadMode.LOCAL, NO_TIMEOUT)));
   }
 
   /**
@@ -300,8 +301,10 @@ public final class ReplicatedObject<T> {
             });
   }
 
-  private static @Nullable Object block(Encoded call, CompletableFuture<Bytes> result)
+  private static @Nullable Object block(Encoded call, Supplier<CompletableFuture<Bytes>> send)
       throws Throwable {
+    RaftClient.requireMayBlock();
+    CompletableFuture<Bytes> result = send.get();
     Bytes encoded;
     try {
       encoded = result.get();

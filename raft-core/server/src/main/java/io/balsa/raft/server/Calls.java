@@ -1,5 +1,6 @@
 package io.balsa.raft.server;
 
+import java.util.function.BooleanSupplier;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -13,6 +14,9 @@ import java.util.function.Consumer;
 final class Calls {
   private static final long BYTES_MAX = 64L << 20;
   static final long OVERHEAD_BYTES = 512;
+
+  /** Whether this thread completes a call, and so runs its continuations. */
+  private static final ThreadLocal<Boolean> IS_COMPLETING = ThreadLocal.withInitial(() -> false);
 
   private final RaftRuntime.Lane lane;
   private final Set<Call<?>> pending = new LinkedHashSet<>();
@@ -69,8 +73,37 @@ final class Calls {
     aborted.forEach(call -> call.abort(SessionException.Reason.CLOSED));
   }
 
+  /** See {@link RaftClient#requireMayBlock}. */
+  static void requireMayBlock() {
+    if (IS_COMPLETING.get()) {
+      throw new IllegalStateException("a continuation must not block, because its thread delivers the responses. Use an executor, as in thenApplyAsync. Nothing was changed");
+    }
+  }
+
+  private static final class Result<T> extends CompletableFuture<T> {
+    @Override
+    public boolean complete(T value) {
+      return completing(() -> super.complete(value));
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+      return completing(() -> super.completeExceptionally(failure));
+    }
+
+    private static boolean completing(BooleanSupplier completion) {
+      boolean outer = IS_COMPLETING.get();
+      IS_COMPLETING.set(true);
+      try {
+        return completion.getAsBoolean();
+      } finally {
+        IS_COMPLETING.set(outer);
+      }
+    }
+  }
+
   final class Call<T> {
-    final CompletableFuture<T> result = new CompletableFuture<>();
+    final CompletableFuture<T> result = new Result<>();
     private final Failure failure;
     private final Consumer<Call<T>> attempt;
     private int attempts;

@@ -97,6 +97,7 @@ public final class FencedLock implements Lock {
 
   private CompletableFuture<Optional<LockHold>> request(Duration timeout) {
     if (!entries.containsKey(owner())) {
+      Calls.requireMayBlock();
       return locks.tryAcquire(name, timeout);
     }
     requireValid(hold());

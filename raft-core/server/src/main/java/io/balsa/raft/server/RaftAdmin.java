@@ -215,6 +215,7 @@ public final class RaftAdmin {
 
   /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
   private ClusterView observe(boolean isComplete) {
+    Calls.requireMayBlock();
     ClusterView view = new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>());
     Set<String> asked = new HashSet<>();
     Set<String> next = client.hosts.known();

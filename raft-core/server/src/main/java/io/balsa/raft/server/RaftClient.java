@@ -107,6 +107,11 @@ final Calls calls;
     return runtime;
   }
 
+  /** For methods that wait for a call: throws an {@link IllegalStateException} in the continuation of a command or query. */
+  public static void requireMayBlock() {
+    Calls.requireMayBlock();
+  }
+
   /** Returns the default timeout of commands and queries. */
   public Duration timeout() {
     return timeout;
