@@ -4,8 +4,21 @@ import static java.time.Duration.ofDays;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import io.balsa.raft.ReadMode;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
+import io.balsa.raft.server.RaftClient;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.LocksWire;
+import io.balsa.raft.spi.Transport;
+import java.net.ConnectException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.LoggerFactory;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.LockHold;
@@ -73,5 +86,115 @@ final class MisuseTest {
     LockHold second = runtime.join(server.locks().acquire("x"));
     assertThat(first.isValid()).isFalse();
     assertThat(second.token()).isGreaterThan(first.token());
+  }
+
+  @Test
+  void groupThatOnlySomeHostsDeclareIsLoggedOnce() {
+    cluster.install(builder -> {}, "a", "b", "c");
+    Logger logger = (Logger) LoggerFactory.getLogger("io.balsa.raft.server.Controller");
+    ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    lines.start();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(lines);
+    try {
+      cluster.start("a", builder -> builder.group("lonely", directory -> new Servers.Counter()));
+      runtime.advance(ofSeconds(20));
+    } finally {
+      logger.detachAppender(lines);
+      logger.setLevel(null);
+    }
+    assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage).filteredOn(line -> line.contains("lonely")).hasSizeBetween(1, 3).allMatch(line -> line.contains("[b, c]"));
+  }
+
+  @Test
+  void longPollsLeaveRoomInAConnectionForTheLocks() {
+    cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
+    AtomicLong room = new AtomicLong(32 << 20); // like a connection of Netty's dialer
+    Transport.Dialer dialer = (host, request, timeout) -> {
+      long size = request.size() + 1024L;
+      if (room.get() < size) {
+        return CompletableFuture.failedFuture(new ConnectException("too many requests are in flight"));
+      }
+      room.addAndGet(-size);
+      return cluster.network.dialer().request(host, request, timeout).whenComplete((response, failure) -> room.addAndGet(size));
+    };
+    RaftClient client = cluster.connect("a", dialer);
+    runtime.join(client.group("g").propose(Bytes.ofLong(0)));
+    for (int poll = 0; poll < 3; poll++) {
+      int size = (int) Math.min(16_000_000, room.get() - 1100);
+      var unused = client.group("g").awaitChange(Bytes.wrap(new byte[size]), Bytes.ofLong(0), ofSeconds(5));
+      runtime.advance(Duration.ofMillis(300));
+    }
+    assertThat(runtime.await(client.locks().acquire("x"), ofSeconds(1))).isTrue();
+  }
+
+  @Test
+  void serverClosesAlthoughAClosingTaskFails() {
+    cluster.install(builder -> {}, "a");
+    RaftServer server = cluster.server("a");
+    server.group("g").client().beforeClose(() -> {
+      throw new IllegalStateException("thrown by the test");
+    });
+    server.close();
+    assertThat(server.stopped()).isCompleted();
+  }
+
+  @Test
+  void closeThatFailsOnAThreadOfTheHostCanBeRepeated() {
+    cluster.install(builder -> {}, "a");
+    RaftServer server = cluster.server("a");
+    var refused = cluster.node("a", "balsa.locks").query(ReadMode.LINEARIZABLE, () -> {
+      server.close();
+      return true;
+    });
+    assertThatThrownBy(() -> runtime.join(refused)).hasMessageContaining("deadlock");
+    server.close();
+    assertThat(server.stopped()).isCompleted();
+  }
+
+  @Test
+  void reportsDoNotGrowWithPurgedGroups() {
+    cluster.install(builder -> builder.retention(ofSeconds(1)).group("declared", directory -> new Servers.Counter()).groups((name, directory) -> new Servers.Counter()), "a");
+    RaftServer server = cluster.server("a");
+    server.admin().createGroup("temporary");
+    server.admin().deleteGroup("temporary");
+    server.admin().deleteGroup("declared");
+    runtime.advance(ofSeconds(5));
+
+    WireRequest request = WireRequest.newBuilder().setKind(Kind.ADMINISTER).setBody(AdminRequest.newBuilder().setReport(true).build().toByteString()).build();
+    Bytes report = runtime.join(cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(5)));
+    assertThat(report.toUtf8()).contains("balsa.locks").doesNotContain("temporary");
+    assertThat(server.admin().status().pending()).isEmpty();
+  }
+
+  @Test
+  void clientCannotEndTheBarrierOfRecoveredLocks() {
+    cluster.install(builder -> {}, "a", "b", "c");
+    cluster.stop("a");
+    cluster.stop("b");
+    RaftServer survivor = cluster.server("c");
+    assertThat(survivor.admin().recover(List.of("a", "b"))).contains("balsa.locks");
+    runtime.advance(ofSeconds(2));
+
+    LocksWire.Expire.Builder guesses = LocksWire.Expire.newBuilder();
+    for (int index = 0; index < 100; index++) {
+      guesses.addLeasesBuilder().setOpenedAt(index).setSequence(Long.MAX_VALUE).setTtlNanos(ofMinutes(1).toNanos());
+    }
+    Bytes expire = Bytes.wrap(LocksWire.Command.newBuilder().setExpire(guesses).build().toByteArray());
+    assertThat(runtime.await(cluster.connect("c").group("balsa.locks").propose(expire), ofSeconds(5))).isTrue();
+    WireRequest bare = WireRequest.newBuilder().setKind(Kind.PROPOSE).setGroup("balsa.locks").setBody(ByteString.copyFrom(SessionStateMachine.withoutSession(expire).toByteArray())).build();
+    runtime.join(cluster.network.dialer().request("c", Bytes.wrap(bare.toByteArray()), ofSeconds(1)));
+    assertThat(runtime.join(survivor.locks().tryAcquire("x", Duration.ZERO))).isEmpty();
+  }
+
+  @Test
+  void blockingCallInAContinuationIsRefused() {
+    cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
+    RaftClient client = cluster.connect("a");
+    for (Runnable call : List.<Runnable>of(() -> client.admin().status(), () -> client.locks().get("x").lock())) {
+      var continued = client.group("g").propose(Bytes.ofLong(1)).thenRun(call);
+      assertThatThrownBy(() -> runtime.join(continued)).hasMessageContaining("continuation");
+    }
+    assertThat(client.admin().status().isReady()).isTrue();
   }
 }

@@ -1,0 +1,159 @@
+package io.balsa.raft.testkit.server;
+
+import static io.balsa.raft.testkit.server.Servers.FIRST;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.archive.Archive;
+import io.balsa.raft.archive.ArchiverConfig;
+import io.balsa.raft.archive.ObjectStore;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.testkit.archive.MapStore;
+import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Archives that hang, and hosts that are lost or stopped at a bad moment. */
+final class MishapTest {
+  private final World world = new World(1);
+  private final Servers servers = new Servers(world);
+  private final Map<String, Archive> archives = new HashMap<>();
+  private boolean listsHang;
+  private boolean getsHang;
+  private int hangingGets;
+
+  @AfterEach
+  void closeWorld() {
+    world.close();
+  }
+
+  private final class HangingStore implements ObjectStore {
+    private final MapStore store = new MapStore();
+
+    @Override
+    public void put(String name, Bytes content) throws IOException {
+      store.put(name, content);
+    }
+
+    @Override
+    public Optional<Bytes> get(String name) throws IOException {
+      if (getsHang && name.startsWith("snapshots/")) {
+        hangingGets++;
+        world.join(new CompletableFuture<Void>());
+      }
+      return store.get(name);
+    }
+
+    @Override
+    public List<String> list(String prefix, String after) throws IOException {
+      if (listsHang) {
+        world.join(new CompletableFuture<Void>());
+      }
+      return store.list(prefix, after);
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+      store.delete(name);
+    }
+  }
+
+  private void useArchives() {
+    servers.settings = (host, builder) -> builder.archive(name -> archives.computeIfAbsent(name, any -> new Archive(new HangingStore(), Optional.empty())), ArchiverConfig.DEFAULT);
+  }
+
+  private void assertCloses(String host) {
+    var closed = CompletableFuture.runAsync(servers.server(host)::close, world.newProcess("operator")::spawn);
+    assertThat(world.await(closed, 15 * World.SECOND)).isTrue();
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void hangingArchiveStopsOnlyTheCreationOfGroups() {
+    useArchives();
+    servers.install();
+    listsHang = true;
+    assertThatThrownBy(() -> servers.admin().createGroup("new")).hasMessageContaining("the archive of new");
+    servers.wipe("n3");
+    servers.admin().deleteGroup("a");
+    servers.awaitReady();
+    assertCloses("n1");
+  }
+
+  @Test
+  void serverClosesWhileItsRestoreHangs() {
+    useArchives();
+    servers.seeds = "n1=n1";
+    servers.start("n1");
+    servers.admin().bootstrap();
+    servers.add("a", 7);
+    world.sleep(5 * World.SECOND);
+    servers.admin().deleteGroup("a");
+    world.sleep(World.SECOND);
+    getsHang = true;
+    servers.admin().restoreGroup("a", Instant.MAX);
+    assertThat(world.await(() -> hangingGets > 0, 10 * World.SECOND)).isTrue();
+    assertCloses("n1");
+
+    getsHang = false;
+    servers.crash("n1");
+    servers.start("n1");
+    assertThat(servers.add("a", 0)).isEqualTo(7);
+  }
+
+  @Test
+  void replacedReplicaIsKeptWhileItMayBeTheLastCopy() throws IOException {
+    servers.settings = (host, builder) -> builder.retention(Duration.ofSeconds(20));
+    servers.install();
+    servers.crash("n2", "n3");
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.start("n2");
+    servers.admin().recover(List.of("n3"));
+    assertThat(world.await(() -> !superseded("n2").isEmpty(), 30 * World.SECOND)).isTrue();
+    servers.crash("n1");
+
+    world.sleep(45 * World.SECOND);
+    assertThat(superseded("n2")).isNotEmpty();
+  }
+
+  private List<String> superseded(String host) {
+    try {
+      return List.copyOf(servers.disk(host).files().list(Servers.DATA.resolve("superseded")));
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void hostOutsideItsOwnListIsNotReadyUntilItsVotersAre() {
+    servers.settings = (host, builder) -> builder.hosts(servers.seeds);
+    servers.install();
+    servers.crash("n3");
+    servers.network.cut(LinkSets.between(List.of("n3"), List.of("n1", "n2")), 600 * World.SECOND);
+    servers.settings = (host, builder) -> builder.hosts("n1=n1,n2=n2");
+    RaftServer leaving = servers.start("n3");
+    world.sleep(5 * World.SECOND);
+    assertThat(leaving.whyNotReady()).isPresent();
+
+    servers.network.healAll();
+    assertThat(world.await(() -> leaving.whyNotReady().isEmpty(), 30 * World.SECOND)).isTrue();
+    servers.admin().setReplicas(2);
+    for (String host : FIRST.subList(0, 2)) {
+      servers.crash(host);
+      servers.start(host);
+    }
+    servers.awaitReady();
+    world.sleep(10 * World.SECOND);
+    assertThat(leaving.whyNotReady()).isEmpty();
+  }
+}
