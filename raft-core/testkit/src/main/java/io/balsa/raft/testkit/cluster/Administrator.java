@@ -45,9 +45,14 @@ final class Administrator {
   }
 
   void act() {
+    act(center.random.nextInt(Integer.MAX_VALUE));
+  }
+
+  /** Administrators with the same choice do the same kind of thing. */
+  void act(int choice) {
     if (isIdle) {
       isIdle = false;
-      Runnable action = center.pick(actions);
+      Runnable action = actions.get(choice % actions.size());
       client.process.spawn(
           () -> {
             action.run();
@@ -93,8 +98,16 @@ final class Administrator {
     }
   }
 
+  /** Often takes the change back at once, so that hosts get places which they have just lost. */
   private void setReplicas() {
-    int count = center.random.nextInt(1, 6);
+    setReplicas(center.random.nextInt(1, 6));
+    if (center.oneIn(2)) {
+      center.world.sleep(center.random.nextLong(500 * World.MILLI));
+      setReplicas(center.random.nextInt(3, 6));
+    }
+  }
+
+  private void setReplicas(int count) {
     site.damage.risk(() -> !Client.isUnknown(client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
   }
 

@@ -41,7 +41,8 @@ final class ClusterRun {
     center.network.setCalm(false);
     center.repeat(end, 2 * World.SECOND, faults::inject);
     center.repeat(end, 4 * World.SECOND, mistakes::make);
-    administrators.forEach(administrator -> center.repeat(end, 2 * World.SECOND, administrator::act));
+    administrators.forEach(administrator -> center.repeat(end, 4 * World.SECOND, administrator::act));
+    center.repeat(end, 3 * World.SECOND, this::administerAtOnce);
     users.forEach(user -> center.repeat(end, (user.site() == center.sites.get(0) ? 700 : 2_000) * World.MILLI, user::act));
     Site main = center.sites.get(0);
     LockUsers locks = new LockUsers(center, main, clients.stream().filter(client -> client.site == main).toList());
@@ -59,6 +60,11 @@ final class ClusterRun {
         locks.useOnceMore();
       }
       }
+  }
+
+  private void administerAtOnce() {
+    int choice = center.random.nextInt(Integer.MAX_VALUE);
+    administrators.forEach(administrator -> administrator.act(choice));
   }
 
   private void install() {

@@ -1,5 +1,6 @@
 package io.balsa.raft.testkit.cluster;
 
+import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
@@ -22,6 +23,7 @@ final class Faults {
     offer("pauses", this::pause);
     offer("stalled-agents", this::stallAgent);
     offer("partitions", this::partition);
+    offer("late-links", this::delayLinks);
     offer("full-disks", this::fillDisk);
   }
 
@@ -110,6 +112,16 @@ final class Faults {
     long nanos = center.someNanos();
     center.note("net", "cuts off " + side + " for " + nanos / World.MILLI + " ms");
     center.network.cut(LinkSets.between(side, all.stream().filter(address -> !side.contains(address)).toList()), nanos);
+  }
+
+  /** The first host usually leads the metadata group. Its followers then see each past state of the metadata, while other groups move on. */
+  private void delayLinks() {
+    Site site = center.anySite();
+    Host from = center.oneIn(2) ? site.hosts.get(0) : center.pick(site.hosts);
+    Host to = center.pick(site.hosts);
+    long nanos = center.random.nextLong(3 * World.SECOND);
+    center.note("net", "delays " + from + " to " + to + " by " + nanos / World.MILLI + " ms");
+    center.network.delay(new Link(from.address, to.address), nanos, 4 * center.someNanos());
   }
 
   private void fillDisk() {

@@ -75,7 +75,7 @@ final class Histories {
     Site site = center.siteOf(replica.host.cluster()).orElse(replica.host.site);
     if (era.number == known && era.epoch > 0) {
       center.note(replica.host, "begins " + era + ", " + replica.name);
-      if (before == null || before.status().term() == 0) {
+      if (before == null || before.status().membership().voters().isEmpty()) {
         center.world.reached("GROUP_RESTORED");
         center.check(site.groups.wasRestored(replica.name), "AnnouncedLoss", () -> replica + " was restored without a request");
       } else {

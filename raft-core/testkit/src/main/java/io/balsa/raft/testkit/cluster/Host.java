@@ -62,7 +62,7 @@ final class Host {
   }
 
   Optional<RaftServer> server() {
-    return process().map(alive -> server);
+    return process().flatMap(alive -> Optional.ofNullable(server));
   }
 
   void supervise() {

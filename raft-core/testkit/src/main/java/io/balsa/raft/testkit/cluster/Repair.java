@@ -81,7 +81,7 @@ final class Repair {
 
   private void follow(String advice) {
     center.note(operator.process, advice);
-    List<String> wrong = Stream.concat(matches(FOREIGN, advice), matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ")))).distinct().toList();
+    List<String> wrong = Stream.concat(matches(FOREIGN, advice), matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ", -1)))).distinct().toList();
     wrong.forEach(name -> site.host(name).empty(0));
     site.hosts.stream().filter(host -> host.directory.isOutdated && advice.contains(host.name + " at ")).forEach(host -> host.empty(0));
     matches(LACKS_SEEDS, advice).map(site::host).filter(host -> !host.seeds.equals(site.hosts)).forEach(this::completeSeeds);
@@ -109,7 +109,7 @@ final class Repair {
 
   private void recover() {
     lastFailure = operator.recover(lost);
-    matches(WITHOUT_DATA, lastFailure).forEach(names -> lost.addAll(List.of(names.split(", "))));
+    matches(WITHOUT_DATA, lastFailure).forEach(names -> lost.addAll(List.of(names.split(", ", -1))));
     site.damage.maySplit |= !site.damage.replaced.containsAll(lost);
     for (String group : matches(GONE, lastFailure).toList()) {
       if (group.equals("balsa.metadata")) {
