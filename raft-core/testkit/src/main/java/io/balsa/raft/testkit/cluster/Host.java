@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class Host {
   final Site site;
   final String name;
+  final boolean isWitness;
 
   /** The address in the site's configuration, and the one that the machine has now. */
   String endpoint;
@@ -42,7 +43,7 @@ final class Host {
   List<Host> wanted = List.of();
 
   private final Datacenter center;
-  private final boolean isWitness;
+  
   private @Nullable SimProcess process;
   private @Nullable RaftServer server;
   private long downUntil;

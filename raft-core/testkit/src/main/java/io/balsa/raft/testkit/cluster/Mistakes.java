@@ -55,11 +55,11 @@ final class Mistakes {
   }
 
   /**
-   * Returns another host, usually the one with the same name at the other site. A configured list of hosts would rule the other
-   * site's cluster, so such hosts stay at their site.
+   * Returns another host, usually the one with the same name at the other site. A configured list of hosts, or a witness, would
+   * also configure the other site's cluster, so in such runs, directories and addresses stay at their site.
    */
   private Optional<Host> partnerOf(Host host) {
-    boolean mayCross = center.sites.stream().allMatch(site -> site.wanted.isEmpty());
+    boolean mayCross = center.hosts().stream().allMatch(each -> each.site.wanted.isEmpty() && !each.isWitness);
     List<Host> others = (mayCross ? center.hosts() : host.site.hosts).stream().filter(other -> other != host && isInPlace(other)).toList();
     return others.stream().filter(other -> other.name.equals(host.name) && !center.oneIn(4)).findFirst().or(() -> others.isEmpty() ? Optional.empty() : Optional.of(center.pick(others)));
   }
