@@ -103,6 +103,7 @@ final class LibraryRun {
         proxies.put(LockServer.endpoint(to), FreePorts.HOST + ":" + proxy.getPort());
       }
       connect();
+      locks.acquire("connected-" + number).join().close();
       SplittableRandom random = new SplittableRandom(plan.seed() + 1 + number);
       Duration pause = Duration.ofSeconds(plan.clients()).dividedBy(plan.rate());
       thread = new Repeater("client-" + number, () -> pause, () -> step(number, random));
