@@ -119,8 +119,7 @@ final class HostEventHandler implements EventLoop.Handler {
   void remove(GroupEventHandler<?> group) {
     group.endAwaitingStart();
     if (owns(group) && !group.monitoredPeers().isEmpty()) {
-      touch(group); // The group's deadline may change only while the group isn't in byDeadline.
-      group.monitoredPeers().forEach(peer -> group.step(new Input.PeerSilent(peer), now));
+      wake(group);
       finishIteration(group);
       outbox.flush();
     }
@@ -161,10 +160,20 @@ final class HostEventHandler implements EventLoop.Handler {
     }
   }
 
+  /** A restart also wakes leaders that still have a quorum: if the peer has lost its disk, it doesn't know whom to ask. */
   void onHostHeartbeat(NodeId from, HostHeartbeat heartbeat) {
     if (failureDetector.onHeartbeat(from, heartbeat, now)) {
-      wakeGroupsMonitoring(from);
+      for (GroupEventHandler<?> group : groups.values()) {
+        if (group.monitoredPeers().contains(from)) {
+          wake(group);
+        }
+      }
     }
+  }
+
+  private void wake(GroupEventHandler<?> group) {
+    touch(group); // The group's deadline may change only while the group isn't in byDeadline.
+    group.monitoredPeers().forEach(peer -> group.step(new Input.PeerSilent(peer), now));
   }
 
   private void wakeGroupsMonitoring(NodeId peer) {

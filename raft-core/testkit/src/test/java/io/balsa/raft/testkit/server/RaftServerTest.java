@@ -97,6 +97,18 @@ final class RaftServerTest {
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
+  /** An administrator's status would wake the groups. */
+  @Test
+  void idleClusterRefillsLostDisksWithoutAnAdministrator() {
+    servers.install();
+    for (String host : FIRST) {
+      world.sleep(120 * World.SECOND);
+      servers.wipe(host);
+      world.await(() -> servers.server(host).whyNotReady().isEmpty(), 60 * World.SECOND);
+      assertThat(servers.server(host).whyNotReady()).as(host).isEmpty();
+    }
+  }
+
   @Test
   void clusterThatGrewFromOneHostSurvivesTheLossOfItsFirstDisk() {
     servers.seeds = "n1=n1";
