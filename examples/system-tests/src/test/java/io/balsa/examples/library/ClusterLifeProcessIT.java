@@ -193,7 +193,8 @@ final class ClusterLifeProcessIT {
             "-Xmx128m",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:-BytecodeVerificationRemote",
+            "-XX:+UnlockDiagnosticVMOptions",
+            "-XX:-BytecodeVerificationRemote", // starts faster
             "-Djava.io.tmpdir=" + dir, // for RocksDB's library, which a killed process leaves behind
             "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml",
             "-cp",
