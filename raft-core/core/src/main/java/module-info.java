@@ -17,6 +17,7 @@ module io.balsa.raft {
   exports io.balsa.raft.failpoint;
   exports io.balsa.raft.file;
   exports io.balsa.raft.file.disk;
+  exports io.balsa.raft.invariant;
   exports io.balsa.raft.memory;
   exports io.balsa.raft.message;
   exports io.balsa.raft.model;
@@ -26,11 +27,6 @@ module io.balsa.raft {
   exports io.balsa.raft.file.format to
       io.balsa.raft.storage.rocksdb,
       io.balsa.raft.testkit;
-  exports io.balsa.raft.invariant to
-      io.balsa.kv.engine,
-      io.balsa.raft.storage.rocksdb,
-      io.balsa.raft.testkit,
-      io.balsa.raft.transport.netty;
   exports io.balsa.raft.protocol to
       io.balsa.raft.testkit;
   exports io.balsa.raft.protocol.quorum to

@@ -79,7 +79,7 @@ public final class HostAdmission {
   void recover() {
     Optional<Bytes> stored = host.logStore().readIdentity();
     try {
-      state = stored.map(DirectoryState::decode).orElseGet(this::firstState);
+      state = stored.map(DirectoryStateCodec::decode).orElseGet(this::firstState);
     } catch (IllegalArgumentException e) {
       throw new StorageException(e.getMessage() + ", which this version can't read", e);
     }
@@ -90,7 +90,7 @@ public final class HostAdmission {
               .formatted(state.node(), host.self(), state.identity()));
     }
     if (stored.isEmpty()) {
-      host.logStore().writeIdentity(state.encode());
+      host.logStore().writeIdentity(DirectoryStateCodec.encode(state));
     }
     log.info(
         "{}: using {}{}",
@@ -189,7 +189,7 @@ public final class HostAdmission {
   private void onIntroduction(NodeId from, Introduction introduction) {
     DirectoryState peer;
     try {
-      peer = DirectoryState.decode(introduction.state());
+      peer = DirectoryStateCodec.decode(introduction.state());
     } catch (IllegalArgumentException e) {
       warn(from, String.valueOf(e.getMessage()));
       return;
@@ -235,7 +235,7 @@ public final class HostAdmission {
 
   private void store(DirectoryState next) {
     if (!next.equals(state)) {
-      host.logStore().writeIdentity(next.encode());
+      host.logStore().writeIdentity(DirectoryStateCodec.encode(next));
       state = next;
       next.cluster().ifPresent(decided -> log.info("{}: now a part of {}", host.self(), decided));
     }
@@ -251,7 +251,7 @@ public final class HostAdmission {
   }
 
   private void introduceTo(NodeId peer) {
-    host.peerSender().send(peer, GroupId.HOST, new Introduction(state.encode()));
+    host.peerSender().send(peer, GroupId.HOST, new Introduction(DirectoryStateCodec.encode(state)));
   }
 
   /** The groups must know the founders before they receive the first message. */

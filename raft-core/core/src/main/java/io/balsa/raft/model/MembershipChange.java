@@ -17,7 +17,7 @@ import java.util.TreeSet;
  *
  * @param expected the entry id of the membership that this change is based on. If that membership is no longer the
  *     current one, the leader rejects the change, so that concurrent changes don't overwrite each other. If this id is
- *     empty, the leader skips the check
+ *     empty, the leader skips the check. The leader also appends memberships itself, for example after a promotion
  * @param promotable the learners that the leader promotes to voters automatically once they have caught up. A new
  *     change that omits a learner from this set cancels its promotion. To replace a voter's disk, change the voter to a
  *     promotable learner

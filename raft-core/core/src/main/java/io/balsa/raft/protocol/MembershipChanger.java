@@ -249,7 +249,8 @@ final class MembershipChanger {
    * acknowledgements may be those of a disk that it has lost as a learner.
    */
   private Map<NodeId, Long> directories(LeaderState leader) {
-    Map<NodeId, Long> directories = new TreeMap<>(Map.of(state.self(), state.host.directory()));
+    Map<NodeId, Long> directories = new TreeMap<>();
+    directories.put(state.self(), state.host.directory());
     leader.progress.forEach(
         (node, progress) -> {
           long recorded = state.directoryOf(node);

@@ -53,9 +53,12 @@ final class MembershipTest {
           .isEqualTo(Membership.ofVoters(ids(cluster.all())));
 
       Member last = cluster.leader();
+      cluster.await(
+          "the directory of the new voter",
+          () -> last.node.status().membership().directories().containsKey(newMember.id));
       List<Member> others = cluster.except(last);
       Outcome.Committed<Membership> removed =
-          commit(cluster, Optional.of(promoted.id()), ids(others), Set.of());
+          commit(cluster, Optional.of(last.node.status().membershipId()), ids(others), Set.of());
       assertThat(removed.result().directories().keySet()).isEqualTo(ids(others));
       assertThat(removed.result().withDirectories(Map.of()))
           .isEqualTo(Membership.ofVoters(ids(others)));

@@ -2,6 +2,7 @@ package io.balsa.raft.protocol.bootstrap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.balsa.raft.driver.DirectoryStateCodec;
 import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
@@ -98,7 +99,7 @@ final class BootstrapTest {
 
       private void store(DirectoryState next) {
         if (!next.equals(state)) {
-          state = DirectoryState.decode(next.encode());
+          state = DirectoryStateCodec.decode(DirectoryStateCodec.encode(next));
           sent.add(state);
           state.cluster().ifPresent(decisions::add);
         }
