@@ -26,7 +26,6 @@
     <dependency>
       <groupId>io.balsa</groupId>
       <artifactId>balsa-raft-archive</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.balsa</groupId>

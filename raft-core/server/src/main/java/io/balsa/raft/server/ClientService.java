@@ -133,6 +133,7 @@ final class ClientService implements ClientHandler {
       return query(isBehind ? ReadMode.LINEARIZABLE : ReadMode.LOCAL, request);
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
     CompletableFuture<Outcome<Bytes>> query(ReadMode mode, Request request) {
       return node.query(mode, () -> polls.answer(request))
           .thenCompose(Function.identity())
