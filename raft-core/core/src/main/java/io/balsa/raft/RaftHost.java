@@ -6,7 +6,6 @@ import io.balsa.raft.driver.GroupDriver;
 import io.balsa.raft.driver.HostDriver;
 import io.balsa.raft.driver.ProtocolLog;
 import io.balsa.raft.driver.WitnessState;
-import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
@@ -64,9 +63,12 @@ public final class RaftHost implements AutoCloseable {
     return this;
   }
 
-  /** Returns a future that completes when this host belongs to a cluster, and fails if it stops first. Continuations must not block. */
-  public CompletableFuture<Cluster> cluster() {
-    return driver.admission().joined();
+  /**
+   * Returns a future that completes when this host belongs to a cluster, and fails if it stops first. Its result lists the hosts
+   * and directories that took part in the bootstrap, as voters. Continuations must not block.
+   */
+  public CompletableFuture<Membership> cluster() {
+    return driver.admission().joined().thenApply(cluster -> Membership.ofVoters(cluster.founders().keySet()).withDirectories(cluster.founders()));
   }
 
   /** Returns the ids of this host's directory and cluster. Doesn't block. */

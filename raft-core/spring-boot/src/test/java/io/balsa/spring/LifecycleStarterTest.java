@@ -104,7 +104,7 @@ final class LifecycleStarterTest {
     Path data;
     try (var context = start(event -> {}, own)) {
       assertThat(context.getBean(RaftService.class)).isInstanceOf(RaftServer.class);
-      data = state.join().getParent().getParent();
+      data = state.join().resolve("../..").normalize();
       assertThat(data).isNotEmptyDirectory();
     }
     assertThat(data).doesNotExist();

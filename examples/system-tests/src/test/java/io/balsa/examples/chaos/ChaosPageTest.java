@@ -8,7 +8,7 @@ import io.balsa.examples.chaos.limits.LimitsPlan;
 import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.testkit.process.Trees;
 import io.balsa.raft.failpoint.Failpoint;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.storage.rocksdb.RocksFailpoint;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,11 +1,11 @@
 package io.balsa.kv.server;
+import io.balsa.raft.model.Membership;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.util.Collections;
@@ -53,9 +53,9 @@ final class InitialMembersLog implements Consumer<NodeStatus> {
   }
 
   /** Warns if this member has bootstrapped the cluster without some others. Thread-safe. */
-  void onBootstrapped(NodeId self, Cluster cluster) {
+  void onBootstrapped(NodeId self, Membership founders) {
     SortedSet<NodeId> absent = new TreeSet<>(descriptions.keySet());
-    absent.removeAll(cluster.founders().keySet());
+    absent.removeAll(founders.voters());
     if (!absent.isEmpty() && !absent.contains(self)) {
       log.warn(starting(absent));
     }

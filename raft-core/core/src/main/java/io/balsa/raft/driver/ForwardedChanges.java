@@ -1,6 +1,6 @@
 package io.balsa.raft.driver;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.message.Message.ProposeAccepted;
 import io.balsa.raft.message.Message.ProposeRejected;
@@ -51,7 +51,7 @@ final class ForwardedChanges {
     }
     try {
       return Optional.of(MembershipChange.decode(request.commands().get(0)));
-    } catch (IllegalArgumentException | IndexOutOfBoundsException | InvariantViolation e) {
+    } catch (IllegalArgumentException | IndexOutOfBoundsException | Invariant.Violation e) {
       log.warn("ignoring an invalid membership change of {}", from, e);
       return Optional.empty();
     }

@@ -1,7 +1,7 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;

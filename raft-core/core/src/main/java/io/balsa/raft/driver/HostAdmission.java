@@ -3,7 +3,7 @@ package io.balsa.raft.driver;
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.Introduction;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Cluster;
+import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HostIdentity;

@@ -2,7 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.driver.GroupApplier.Captured;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotRequest;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.SnapshotMeta;

@@ -2,7 +2,7 @@ package io.balsa.raft.driver;
 
 import io.balsa.raft.driver.SnapshotTransfer.AbortedException;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.message.Message.InstallSnapshotResponse;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;

@@ -1,13 +1,13 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Header;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileStreams;
 import io.balsa.raft.file.format.StoreFormatFile;
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.GroupId;
@@ -430,7 +430,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     private SnapshotOutput output() {
       SnapshotOutput current = output;
       if (current == null) {
-        throw new InvariantViolation(
+        throw new Invariant.Violation(
             group
                 + ": the snapshot that ends at "
                 + meta.last()

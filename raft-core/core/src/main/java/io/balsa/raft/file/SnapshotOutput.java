@@ -1,7 +1,7 @@
 package io.balsa.raft.file;
 
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.file.SnapshotLayout.Trailer;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.FileStreams;

@@ -4,11 +4,20 @@ import java.util.Locale;
 
 /** Assertions that are always enabled. If an invariant is violated, the node stops before it sends another message. */
 public final class Invariant {
+  /** Reports a violated invariant. The cause is a bug in Balsa, or corrupt memory or storage. The node stops. */
+  public static final class Violation extends IllegalStateException {
+    private static final long serialVersionUID = 1L;
+
+    public Violation(String message) {
+      super(message);
+    }
+  }
+
   private Invariant() {}
 
   /**
    * @param format as for {@link String#format(String, Object...)}; formatted only if the check fails
-   * @throws InvariantViolation if the condition is false
+   * @throws Violation if the condition is false
    */
   public static void check(boolean condition, String format, Object... args) {
     if (!condition) {
@@ -30,7 +39,7 @@ public final class Invariant {
     }
   }
 
-  private static InvariantViolation violation(String format, Object... args) {
-    return new InvariantViolation(String.format(Locale.ROOT, format, args));
+  private static Violation violation(String format, Object... args) {
+    return new Violation(String.format(Locale.ROOT, format, args));
   }
 }

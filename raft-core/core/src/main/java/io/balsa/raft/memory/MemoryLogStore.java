@@ -1,7 +1,6 @@
 package io.balsa.raft.memory;
 
 import io.balsa.raft.invariant.Invariant;
-import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -148,7 +147,7 @@ public final class MemoryLogStore implements LogStore {
   private Log log(GroupId group) {
     Log log = disk.logs.get(group);
     if (log == null) {
-      throw new InvariantViolation(group + " was never opened");
+      throw new Invariant.Violation(group + " was never opened");
     }
     return log;
   }

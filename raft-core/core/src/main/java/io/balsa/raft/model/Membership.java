@@ -29,7 +29,7 @@ import java.util.TreeSet;
  * @param data the application's data. Data of nodes that aren't members is ignored
  * @param versions the versions of the members' state machines, as the leader has recorded them; see {@link #version()}
  * @param directories the {@linkplain HostIdentity#directory directory} of each voter. Votes and acknowledgements from another
- *     directory don't count. Empty for a group whose voters are still the {@linkplain Cluster#founders founders} of the cluster
+ *     directory don't count. Empty for a group whose voters are still the founders of the cluster
  */
 public record Membership(
     SortedSet<NodeId> voters,

@@ -3,7 +3,7 @@ package io.balsa.raft.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
@@ -131,7 +131,7 @@ final class EntryCacheTest {
     EntryCache cache = new EntryCache(hostBytes, 0);
     cache.append(entries(1, 1, 3));
     assertThatThrownBy(() -> cache.append(entries(1, 5, 5)))
-        .isInstanceOf(InvariantViolation.class)
+        .isInstanceOf(Invariant.Violation.class)
         .hasMessageContaining("5@t1");
   }
 

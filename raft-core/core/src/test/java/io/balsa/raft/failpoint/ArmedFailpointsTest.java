@@ -1,4 +1,5 @@
 package io.balsa.raft.failpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

@@ -1,4 +1,5 @@
 package io.balsa.raft.failpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 
 import java.lang.management.ManagementFactory;
 import java.util.Locale;

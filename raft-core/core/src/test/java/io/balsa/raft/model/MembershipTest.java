@@ -3,7 +3,7 @@ package io.balsa.raft.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +138,7 @@ final class MembershipTest {
   @Test
   void onlyLearnersCanBePromotable() {
     assertThatThrownBy(() -> new Membership(nodes("a"), nodes(), nodes("b"), nodes("c")))
-        .isInstanceOf(InvariantViolation.class);
+        .isInstanceOf(Invariant.Violation.class);
     assertThatThrownBy(
             () -> new MembershipChange(Optional.empty(), nodes("a"), nodes("b"), nodes("a"), true))
         .isInstanceOf(IllegalArgumentException.class);

@@ -3,7 +3,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Cluster;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import io.balsa.raft.spi.DurableStateMachine;
@@ -81,9 +80,9 @@ final class Replicas {
   }
 
   /** Opens the metadata group. Its first voters are the founders of the cluster. */
-  void openMetadata(Cluster cluster) {
+  void openMetadata(Membership founders) {
     GroupId id = GroupId.of(Metadata.GROUP);
-    Membership first = Membership.ofVoters(cluster.founders().keySet()).withDirectories(cluster.founders()).withEndpoints(server.settings().seeds);
+    Membership first = founders.withEndpoints(server.settings().seeds);
     server.metadata().reset();
     RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, first));
     node.onFailure(listener::onFailure);

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message.AppendAccepted;
 import io.balsa.raft.message.Message.AppendRejected;
 import io.balsa.raft.message.Message.PreVoteResponse;
@@ -385,7 +385,7 @@ class PaperFigure2Test {
     CoreUnderTest node = follower(1);
     node.advance(10);
     assertThatThrownBy(() -> node.advance(-1))
-        .isInstanceOf(InvariantViolation.class)
+        .isInstanceOf(Invariant.Violation.class)
         .hasMessageContaining("the clock went back");
   }
 

@@ -13,7 +13,7 @@ import static io.balsa.raft.protocol.CoreUnderTest.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message.AppendRequest;
 import io.balsa.raft.message.Message.PreVoteResponse;
 import io.balsa.raft.message.Message.VoteRequest;
@@ -87,7 +87,7 @@ class PaperSectionsTest {
   void appendOfSecondLeaderInSameTermViolatesInvariant() {
     CoreUnderTest leader = leader(1, 1);
     assertThatThrownBy(() -> leader.receive(B, append(2, EntryId.ZERO, 0, 2, 2)))
-        .isInstanceOf(InvariantViolation.class);
+        .isInstanceOf(Invariant.Violation.class);
   }
 
   @Test

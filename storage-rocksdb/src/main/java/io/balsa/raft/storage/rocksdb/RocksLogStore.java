@@ -4,7 +4,6 @@ import io.balsa.raft.failpoint.Failpoints;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.IdentityFile;
 import io.balsa.raft.invariant.Invariant;
-import io.balsa.raft.invariant.InvariantViolation;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
@@ -337,7 +336,7 @@ public final class RocksLogStore implements LogStore {
   private GroupIndex log(GroupId group) {
     GroupIndex log = logs.get(group);
     if (log == null) {
-      throw new InvariantViolation(group + " was never opened");
+      throw new Invariant.Violation(group + " was never opened");
     }
     return log;
   }

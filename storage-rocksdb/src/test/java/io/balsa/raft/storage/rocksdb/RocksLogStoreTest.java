@@ -3,7 +3,7 @@ package io.balsa.raft.storage.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -141,7 +141,7 @@ final class RocksLogStoreTest extends LogStoreContract {
     store.open(GROUP);
     append(command(1, 1));
     assertThatThrownBy(() -> append(command(1, 2), command(1, 9)))
-        .isInstanceOf(InvariantViolation.class);
+        .isInstanceOf(Invariant.Violation.class);
     assertThatThrownBy(() -> append(command(1, 2)))
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("9@t1 can't follow");

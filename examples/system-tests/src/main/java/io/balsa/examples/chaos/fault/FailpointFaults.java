@@ -8,7 +8,7 @@ import io.balsa.kv.model.KvFailpoint;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.failpoint.Failpoint;
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.storage.rocksdb.RocksFailpoint;
 import java.util.Arrays;
 import java.util.List;

@@ -8,7 +8,6 @@ import io.balsa.kv.proto.KeyValue;
 import io.balsa.kv.state.store.OrderedReader;
 import io.balsa.kv.state.store.StoreCursor;
 import io.balsa.raft.invariant.Invariant;
-import io.balsa.raft.invariant.InvariantViolation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +72,7 @@ public record EventRow(
     return new EventRow(false, HistoryPosition.NONE, 0, 0, 0, ByteString.EMPTY, ByteString.EMPTY);
   }
 
-  /** Reads the event to which a row refers. Throws an {@link InvariantViolation} if the event is missing. */
+  /** Reads the event to which a row refers. Throws an {@link Invariant.Violation} if the event is missing. */
   public static EventRow read(OrderedReader rows, HistoryPosition position) {
     return decode(
         requirePresent(rows.get(Tables.log(position.revision(), position.sub())), position));
@@ -93,7 +92,7 @@ public record EventRow(
 
   private static byte[] requirePresent(byte @Nullable [] row, HistoryPosition position) {
     if (row == null) {
-      throw new InvariantViolation(
+      throw new Invariant.Violation(
           "the history has no event at " + position + ", although a row refers to it");
     }
     return row;

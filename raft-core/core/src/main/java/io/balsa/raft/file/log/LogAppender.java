@@ -1,7 +1,7 @@
 package io.balsa.raft.file.log;
 
 import io.balsa.raft.failpoint.Failpoints;
-import io.balsa.raft.failpoint.RaftFailpoint;
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.StorageException;

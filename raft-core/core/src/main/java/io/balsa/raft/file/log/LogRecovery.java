@@ -2,7 +2,7 @@ package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.StoreFormatFile;
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.DataCorruptionException;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -316,7 +316,7 @@ final class LogRecovery {
   private void apply(Segment segment, SegmentScan.Body body) {
     try {
       applyTo(segment, body);
-    } catch (IllegalArgumentException | BufferUnderflowException | InvariantViolation e) {
+    } catch (IllegalArgumentException | BufferUnderflowException | Invariant.Violation e) {
       throw new DataCorruptionException(
           segment.path() + " contains an invalid record at offset " + body.offset() + ": " + e, e);
     }

@@ -2,7 +2,7 @@ package io.balsa.raft.file.log;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.file.format.IdentityFile;
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
@@ -71,7 +71,7 @@ public final class ReadOnlyLog implements AutoCloseable {
     try {
       recovery.recover();
       var unused = identity();
-    } catch (StorageException | InvariantViolation e) {
+    } catch (StorageException | Invariant.Violation e) {
       corruption = Optional.of(String.valueOf(e.getMessage()));
     }
     notes.addAll(recovery.notes());

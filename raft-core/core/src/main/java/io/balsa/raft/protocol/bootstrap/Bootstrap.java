@@ -1,6 +1,5 @@
 package io.balsa.raft.protocol.bootstrap;
 
-import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;

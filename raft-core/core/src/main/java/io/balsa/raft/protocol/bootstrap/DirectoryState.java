@@ -1,6 +1,5 @@
 package io.balsa.raft.protocol.bootstrap;
 
-import io.balsa.raft.model.Cluster;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.NodeId;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.balsa.raft.protocol.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.model.EntryId;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,9 +69,9 @@ class LogTermsTest {
   @Test
   void decreasingTermsAndIndexGapsAreRejected() {
     LogTerms log = logOf(1, 2);
-    assertThatThrownBy(() -> log.append(new EntryId(1, 3))).isInstanceOf(InvariantViolation.class);
-    assertThatThrownBy(() -> log.append(new EntryId(2, 4))).isInstanceOf(InvariantViolation.class);
-    assertThatThrownBy(() -> log.truncateFrom(0)).isInstanceOf(InvariantViolation.class);
+    assertThatThrownBy(() -> log.append(new EntryId(1, 3))).isInstanceOf(Invariant.Violation.class);
+    assertThatThrownBy(() -> log.append(new EntryId(2, 4))).isInstanceOf(Invariant.Violation.class);
+    assertThatThrownBy(() -> log.truncateFrom(0)).isInstanceOf(Invariant.Violation.class);
   }
 
   /** Compares with a list of terms after random appends, truncations and compactions. */

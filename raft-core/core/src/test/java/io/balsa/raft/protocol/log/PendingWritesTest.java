@@ -3,7 +3,7 @@ package io.balsa.raft.protocol.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import org.junit.jupiter.api.Test;
 
 class PendingWritesTest {
@@ -56,7 +56,7 @@ class PendingWritesTest {
   @Test
   void completionOfUnknownWriteViolatesInvariant() {
     PendingWrites writes = new PendingWrites(0);
-    assertThatThrownBy(() -> writes.onPersisted(1, 0)).isInstanceOf(InvariantViolation.class);
+    assertThatThrownBy(() -> writes.onPersisted(1, 0)).isInstanceOf(Invariant.Violation.class);
   }
 
   @Test

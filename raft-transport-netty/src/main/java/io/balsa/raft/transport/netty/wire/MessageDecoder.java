@@ -1,7 +1,7 @@
 package io.balsa.raft.transport.netty.wire;
 
 import com.google.protobuf.ByteString;
-import io.balsa.raft.invariant.InvariantViolation;
+import io.balsa.raft.invariant.Invariant;
 import io.balsa.raft.message.Message;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
@@ -226,7 +226,7 @@ final class MessageDecoder {
   private static Membership membership(Bytes encoded) throws WireFormatException {
     try {
       return Membership.decode(encoded);
-    } catch (IllegalArgumentException | InvariantViolation e) {
+    } catch (IllegalArgumentException | Invariant.Violation e) {
       throw new WireFormatException("invalid membership: " + e.getMessage(), e);
     }
   }

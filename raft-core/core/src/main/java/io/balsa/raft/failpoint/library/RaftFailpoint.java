@@ -1,4 +1,6 @@
-package io.balsa.raft.failpoint;
+package io.balsa.raft.failpoint.library;
+
+import io.balsa.raft.failpoint.Failpoint;
 
 /** The failpoints of the driver and the file stores. */
 public enum RaftFailpoint implements Failpoint {

@@ -1,5 +1,7 @@
-package io.balsa.raft.model;
+package io.balsa.raft.protocol.bootstrap;
 
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
