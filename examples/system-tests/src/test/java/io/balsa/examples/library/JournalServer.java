@@ -1,5 +1,7 @@
 package io.balsa.examples.library;
 
+import io.balsa.raft.file.FileLogStore;
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.RaftServer;
@@ -66,6 +68,7 @@ final class JournalServer {
         .group(GROUP, Journal::new)
         .network(NettyNetwork.tls(tls(root, args[1]), PeerIdentity.commonName()))
         .allowAdministration(client -> client.flatMap(CertificateNames::commonName).equals(Optional.of("admin")))
+        .logStore(path -> FileLogStore.on(Disk.ofSystem(), path, 1 << 20))
         .archive(root.resolve("archive"))
         // New replicas must need snapshots.
         .config(RaftConfig.builder().snapshotEveryEntries(20).keepEntries(5).build())
