@@ -1,12 +1,15 @@
 package io.balsa.raft.testkit.cluster;
 
+import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
 import io.balsa.raft.testkit.world.World;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Changes a cluster at random, without waiting for it or for other administrators. */
@@ -100,10 +103,23 @@ final class Administrator {
 
   /** Often takes the change back at once, so that hosts get places which they have just lost. */
   private void setReplicas() {
-    setReplicas(center.random.nextInt(1, 6));
-    if (center.oneIn(2)) {
+    boolean takesBack = center.oneIn(2);
+    if (takesBack && center.world.isEnabled("late-links", 0.5)) {
+      delayMetadata(client.status());
+    }
+    setReplicas(center.random.nextInt(1, takesBack ? 3 : 6));
+    if (takesBack) {
       center.world.sleep(center.random.nextLong(500 * World.MILLI));
       setReplicas(center.random.nextInt(3, 6));
+    }
+  }
+
+  /** Lets the last place of a group learn of each change long after the group has carried it out. */
+  private void delayMetadata(ClusterStatus status) {
+    Optional<String> leader = status.groups().stream().filter(group -> group.name().equals("balsa.metadata")).findAny().flatMap(ClusterStatus.Group::leader);
+    if (leader.isPresent()) {
+      List<String> places = status.groups().get(0).places();
+      center.network.delay(new Link(site.host(leader.get()).address, site.host(places.get(places.size() - 1)).address), 2 * World.SECOND, 3 * World.SECOND);
     }
   }
 
