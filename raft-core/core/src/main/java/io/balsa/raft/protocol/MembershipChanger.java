@@ -266,7 +266,9 @@ final class MembershipChanger {
   private boolean knowsNewDirectory(LeaderState leader) {
     for (NodeId voter : state.membership().voters()) {
       Progress progress = leader.progress.get(voter);
-      if (progress != null && progress.directory() != 0 && state.directoryOf(voter) == 0) {
+      long peer = progress == null ? 0 : progress.directory();
+      long known = voter.equals(state.self()) ? state.host.directory() : peer;
+      if (known != 0 && state.directoryOf(voter) == 0) {
         return true;
       }
     }

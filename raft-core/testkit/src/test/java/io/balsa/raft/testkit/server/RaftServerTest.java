@@ -4,6 +4,8 @@ import static io.balsa.raft.testkit.server.Servers.FIRST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.model.Bytes;
@@ -23,6 +25,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -437,6 +440,32 @@ final class RaftServerTest {
     servers.admin().recover(List.of("n2", "n3"));
     servers.awaitReady();
     assertThat(servers.add("a", 0)).isEqualTo(1001);
+  }
+
+  @Test
+  void refilledHostThatLeadsBeforeItsDirectoryIsRecordedBecomesReady() {
+    Map<String, RaftNode<?>> nodes = new HashMap<>();
+    servers.settings = (host, builder) -> builder.onOpen((group, node) -> nodes.put(group + host, node));
+    servers.install();
+    servers.wipe("n1");
+    CompletableFuture<String> promoter = new CompletableFuture<>();
+    world.afterEachEvent(
+        () -> {
+          for (String host : List.of("n2", "n3")) {
+            NodeStatus status = Objects.requireNonNull(nodes.get("a" + host)).status();
+            if (status.isLeader() && status.membership().isJoint() && status.membership().voters().size() == 3 && promoter.complete(host)) {
+              servers.network.cut(List.of(new Link("n1", host)), World.FOREVER);
+            }
+          }
+        });
+    String leader = world.join(promoter);
+    world.sleep(200 * World.MILLI);
+    servers.crash(leader);
+    servers.network.healAll();
+    world.sleep(5 * World.SECOND);
+
+    servers.start(leader);
+    servers.admin().awaitReady(Duration.ofSeconds(10));
   }
 
   @Test
