@@ -107,20 +107,19 @@ final class Administrator {
     if (takesBack && center.world.isEnabled("late-links", 0.5)) {
       delayMetadata(client.status());
     }
-    setReplicas(center.random.nextInt(1, takesBack ? 3 : 6));
+    setReplicas(takesBack && center.oneIn(2) ? 1 : center.random.nextInt(1, 6));
     if (takesBack) {
       center.world.sleep(center.random.nextLong(500 * World.MILLI));
       setReplicas(center.random.nextInt(3, 6));
     }
   }
 
-  /** Lets the last place of a group learn of each change long after the group has carried it out. */
+  /** Lets a follower of a group learn of each change long after the group has carried it out. */
   private void delayMetadata(ClusterStatus status) {
     Optional<String> leader = status.groups().stream().filter(group -> group.name().equals("balsa.metadata")).findAny().flatMap(ClusterStatus.Group::leader);
-    if (leader.isPresent()) {
-      List<String> places = status.groups().get(0).places();
-      center.network.delay(new Link(site.host(leader.get()).address, site.host(places.get(places.size() - 1)).address), 2 * World.SECOND, 3 * World.SECOND);
-    }
+    List<String> places = status.groups().stream().filter(group -> !group.isDeleted() && GroupCalls.NAMES.contains(group.name()) && !group.leader().equals(leader)).findAny().map(ClusterStatus.Group::places).orElse(List.of());
+    leader.map(site::host).ifPresent(from -> places.stream().skip(1).map(site::host).filter(to -> to != from).limit(1)
+        .forEach(to -> center.network.delay(new Link(from.address, to.address), 2 * World.SECOND, 3 * World.SECOND)));
   }
 
   private void setReplicas(int count) {

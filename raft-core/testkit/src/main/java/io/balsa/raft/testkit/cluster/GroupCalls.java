@@ -13,12 +13,12 @@ import java.util.function.Consumer;
 
 /** The calls that create and delete the groups of a site, and what must follow from them. */
 final class GroupCalls {
-  /** The group that the configuration declares, and the one that administrators create. */
-  static final List<String> NAMES = List.of("a", "b");
+  /** The group that the configuration declares, and the one that administrators create. They sort after the locks, so their leaders differ from the metadata's. */
+  static final List<String> NAMES = List.of("x", "y");
 
   private final Datacenter center;
   private final Site site;
-  private final Set<String> live = new TreeSet<>(List.of("a"));
+  private final Set<String> live = new TreeSet<>(List.of("x"));
   private final Set<String> busy = new HashSet<>();
   private final Set<String> uncertain = new HashSet<>();
   private final Set<String> restored = new HashSet<>();

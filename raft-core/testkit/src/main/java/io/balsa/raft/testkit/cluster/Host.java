@@ -99,7 +99,7 @@ final class Host {
             .retention(center.retention)
             .sessionTtl(center.sessionTtl)
             .timeout(Client.TIMEOUT)
-            .group("a", state -> machines.apply("a", state))
+            .group("x", state -> machines.apply("x", state))
             .groups(machines)
             .onOpen((group, node) -> Optional.ofNullable(opening.remove(group)).ifPresent(machine -> machine.attach(node)))
             .allowAdministration(certificate -> true);

@@ -38,7 +38,7 @@ final class User {
 
   void act() {
     String name = center.pick(GroupCalls.NAMES);
-    String group = site().groups.mayExist(name) ? name : "a";
+    String group = site().groups.mayExist(name) ? name : "x";
     Host host = center.pick(site().hosts);
     if (center.oneIn(5) && host.cluster() == site().cluster) {
       host.server().ifPresent(server -> host.process().ifPresent(process -> process.spawn(() -> { var unused = propose(server, process, group); })));
