@@ -87,7 +87,7 @@ public final class OfflineLog {
       NodeId self,
       Optional<EntryId> lastApplied,
       Function<Membership, Membership.Data> data) {
-    
+
     return makeOnlyVoter(log, snapshots, group, self, lastApplied, data, 0);
   }
 

@@ -1,5 +1,4 @@
 package io.balsa.raft;
-import java.util.function.BiConsumer;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.balsa.raft.driver.GroupDriver;
@@ -22,6 +21,7 @@ import io.balsa.raft.spi.Transport;
 import java.util.Collection;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,7 +68,13 @@ public final class RaftHost implements AutoCloseable {
    * and directories that took part in the bootstrap, as voters. Continuations must not block.
    */
   public CompletableFuture<Membership> cluster() {
-    return driver.admission().joined().thenApply(cluster -> Membership.ofVoters(cluster.founders().keySet()).withDirectories(cluster.founders()));
+    return driver
+        .admission()
+        .joined()
+        .thenApply(
+            cluster ->
+                Membership.ofVoters(cluster.founders().keySet())
+                    .withDirectories(cluster.founders()));
   }
 
   /** Returns the ids of this host's directory and cluster. Doesn't block. */

@@ -196,8 +196,7 @@ final class PackageDependencyTest {
         .that()
         .resideOutsideOfPackages(ROOT + ".runtime..", ROOT + ".file..")
         .should()
-        .callConstructorWhere(
-            target(owner(assignableTo(Thread.class))))
+        .callConstructorWhere(target(owner(assignableTo(Thread.class))))
         .orShould()
         .dependOnClassesThat(assignableTo(java.util.concurrent.ExecutorService.class))
         .orShould()

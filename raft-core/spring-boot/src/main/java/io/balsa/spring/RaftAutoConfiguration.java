@@ -36,7 +36,10 @@ public class RaftAutoConfiguration {
   @Lazy(false)
   @ConditionalOnMissingBean(RaftService.class)
   @ConditionalOnExpression("'${balsa.raft.servers:}'.isEmpty()")
-  RaftServer raftServer(RaftProperties properties, ObjectProvider<Network> network, List<RaftServerCustomizer> customizers) {
+  RaftServer raftServer(
+      RaftProperties properties,
+      ObjectProvider<Network> network,
+      List<RaftServerCustomizer> customizers) {
     RaftServer.Builder server = properties.server();
     network.ifAvailable(server::network);
     customizers.forEach(customizer -> customizer.customize(server));
@@ -54,7 +57,8 @@ public class RaftAutoConfiguration {
   @Bean
   @Order(Ordered.HIGHEST_PRECEDENCE)
   RaftServerCustomizer raftServerDefaults(RaftProperties properties, RaftHealth health) {
-    return server -> server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting()).onOpen(health::watch);
+    return server ->
+        server.timeout(properties.timeout()).group(JOBS, JobLeases.hosting()).onOpen(health::watch);
   }
 
   @Bean
@@ -65,10 +69,13 @@ public class RaftAutoConfiguration {
   /** A runner, because Spring Boot sets the liveness to {@code CORRECT} before it calls them. */
   @Bean
   @Order(Ordered.HIGHEST_PRECEDENCE)
-  ApplicationRunner raftLiveness(RaftService service, RaftHealth health, ApplicationContext context) {
+  ApplicationRunner raftLiveness(
+      RaftService service, RaftHealth health, ApplicationContext context) {
     return arguments -> {
       if (service instanceof RaftServer server) {
-        health.onFailure(server, failure -> AvailabilityChangeEvent.publish(context, failure, LivenessState.BROKEN));
+        health.onFailure(
+            server,
+            failure -> AvailabilityChangeEvent.publish(context, failure, LivenessState.BROKEN));
       }
     };
   }

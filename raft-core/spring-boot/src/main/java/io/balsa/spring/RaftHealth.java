@@ -15,12 +15,17 @@ final class RaftHealth {
   record Report(String status, Map<String, String> details) {}
 
   void watch(String group, RaftNode<?> replica) {
-    replica.onFailure(cause -> failure.complete(new IllegalStateException("the replica of " + group + " has stopped: " + cause.getMessage(), cause)));
+    replica.onFailure(
+        cause ->
+            failure.complete(
+                new IllegalStateException(
+                    "the replica of " + group + " has stopped: " + cause.getMessage(), cause)));
   }
 
   /** Also watches the server itself. Calls the listener at the first failure, even if that is in the past. */
   void onFailure(RaftServer server, Consumer<Throwable> listener) {
-    var unused = server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));
+    var unused =
+        server.stopped().handle((closed, cause) -> cause != null && failure.complete(cause));
     var unusedToo = failure.thenAccept(listener);
   }
 
@@ -28,6 +33,9 @@ final class RaftHealth {
     if (failure.isDone()) {
       return new Report("DOWN", Map.of("error", String.valueOf(failure.join().getMessage())));
     }
-    return server.whyNotReady().map(reason -> new Report("OUT_OF_SERVICE", Map.of("reason", reason))).orElse(new Report("UP", Map.of()));
+    return server
+        .whyNotReady()
+        .map(reason -> new Report("OUT_OF_SERVICE", Map.of("reason", reason)))
+        .orElse(new Report("UP", Map.of()));
   }
 }

@@ -21,7 +21,8 @@ public class RaftHealthAutoConfiguration {
   @ConditionalOnEnabledHealthIndicator("raft")
   static class Boot3 {
     @Bean
-    org.springframework.boot.actuate.health.HealthIndicator raftHealthIndicator(RaftServer server, RaftHealth health) {
+    org.springframework.boot.actuate.health.HealthIndicator raftHealthIndicator(
+        RaftServer server, RaftHealth health) {
       return () -> {
         RaftHealth.Report report = health.check(server);
         return org.springframework.boot.actuate.health.Health.status(report.status())

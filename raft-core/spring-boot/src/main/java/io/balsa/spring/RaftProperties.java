@@ -61,7 +61,9 @@ public record RaftProperties(
 
   RaftServer.Builder server() {
     requireOneSource();
-    return (statefulSet == null ? host() : pod(statefulSet)).replicas(replicas).allowAdministration(this::isAdministrator);
+    return (statefulSet == null ? host() : pod(statefulSet))
+        .replicas(replicas)
+        .allowAdministration(this::isAdministrator);
   }
 
   private RaftServer.Builder host() {
@@ -70,21 +72,33 @@ public record RaftProperties(
   }
 
   private RaftServer.Builder pod(Pods set) {
-    require(name.matches(".+-\\d+"), "set balsa.raft.name to the name of the pod, such as app-0; it is '" + name + "'");
+    require(
+        name.matches(".+-\\d+"),
+        "set balsa.raft.name to the name of the pod, such as app-0; it is '" + name + "'");
     require(set.service().contains(":"), "set balsa.raft.stateful-set.service to name:port");
     require(set.hosts() > 0, "balsa.raft.stateful-set.hosts must be at least 1");
     String prefix = name.substring(0, name.lastIndexOf('-') + 1);
-    String hosts = IntStream.range(0, set.hosts()).mapToObj(n -> set.seed(prefix + n)).collect(Collectors.joining(","));
+    String hosts =
+        IntStream.range(0, set.hosts())
+            .mapToObj(n -> set.seed(prefix + n))
+            .collect(Collectors.joining(","));
     return RaftServer.builder(name, dataDir, set.seed(name)).hosts(hosts);
   }
 
   boolean isAdministrator(Optional<X509Certificate> client) {
-    return administrators.contains("*") || client.flatMap(CertificateNames::commonName).filter(administrators::contains).isPresent();
+    return administrators.contains("*")
+        || client
+            .flatMap(CertificateNames::commonName)
+            .filter(administrators::contains)
+            .isPresent();
   }
 
   private void requireOneSource() {
     require(
-        Stream.of(statefulSet != null, !seeds.isEmpty(), !servers.isEmpty()).filter(set -> set).count() == 1,
+        Stream.of(statefulSet != null, !seeds.isEmpty(), !servers.isEmpty())
+                .filter(set -> set)
+                .count()
+            == 1,
         "set exactly one of balsa.raft.stateful-set.service, balsa.raft.seeds and balsa.raft.servers. In tests, import TemporaryRaftServer");
   }
 

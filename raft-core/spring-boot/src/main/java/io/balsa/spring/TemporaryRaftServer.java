@@ -29,7 +29,8 @@ public class TemporaryRaftServer implements DisposableBean {
 
   @Bean
   RaftServer raftServer(List<RaftServerCustomizer> customizers) {
-    LoggerFactory.getLogger(TemporaryRaftServer.class).warn("this process shares its locks and data with no other, and forgets them");
+    LoggerFactory.getLogger(TemporaryRaftServer.class)
+        .warn("this process shares its locks and data with no other, and forgets them");
     RaftServer.Builder builder = RaftServer.builder("temporary", directory, "temporary=temporary");
     customizers.forEach(customizer -> customizer.customize(builder));
     RaftServer server = builder.network(new MemoryNetwork()).start();

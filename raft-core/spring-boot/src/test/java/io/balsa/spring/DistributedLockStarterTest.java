@@ -65,11 +65,16 @@ final class DistributedLockStarterTest {
 
   @BeforeEach
   void connect() {
-    server = RaftServer.builder("n1", directory, "n1=n1").network(network).environment(runtime, Disk.ofSystem()).start();
+    server =
+        RaftServer.builder("n1", directory, "n1=n1")
+            .network(network)
+            .environment(runtime, Disk.ofSystem())
+            .start();
     server.admin().bootstrap();
     server.admin().awaitReady(ofSeconds(60));
     rival = server.locks();
-    RaftClient client = RaftClient.builder("n1").network(new HangingNetwork()).runtime(runtime).connect();
+    RaftClient client =
+        RaftClient.builder("n1").network(new HangingNetwork()).runtime(runtime).connect();
     runtime.join(client.locks().acquire("first")).close(); // Opening the session takes time.
     registry = new RaftDistributedLockRegistry(client.locks());
   }
@@ -113,9 +118,7 @@ final class DistributedLockStarterTest {
   @Test
   void applicationReceivesDistributedLocks() {
     try (var context =
-        new SpringApplicationBuilder(Service.class)
-            .web(WebApplicationType.NONE)
-            .run()) {
+        new SpringApplicationBuilder(Service.class).web(WebApplicationType.NONE).run()) {
       assertThat(context.getBean("order", BooleanSupplier.class).getAsBoolean()).isTrue();
     }
   }

@@ -76,18 +76,27 @@ final class LifecycleStarterTest {
   void replicaThatFailsDuringTheStartBreaksLiveness() throws Exception {
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     RaftServerCustomizer failing =
-        server -> server.group("own", path -> new FailingMachine()).onOpen((group, node) -> node.onFailure(failure::complete));
+        server ->
+            server
+                .group("own", path -> new FailingMachine())
+                .onOpen((group, node) -> node.onFailure(failure::complete));
     ApplicationListener<ApplicationEvent> failEarly =
         event -> {
           if (event instanceof ContextRefreshedEvent refreshed) {
-            var unused = refreshed.getApplicationContext().getBean(RaftService.class).group("own").propose(Bytes.ofLong(1));
+            var unused =
+                refreshed
+                    .getApplicationContext()
+                    .getBean(RaftService.class)
+                    .group("own")
+                    .propose(Bytes.ofLong(1));
             assertThat(failure.join()).hasRootCauseMessage("expected by the test");
           }
         };
     try (var context = start(failEarly, failing)) {
       var availability = context.getBean(ApplicationAvailability.class);
       await(() -> availability.getLivenessState() == LivenessState.BROKEN);
-      RaftHealth.Report health = context.getBean(RaftHealth.class).check(context.getBean(RaftServer.class));
+      RaftHealth.Report health =
+          context.getBean(RaftHealth.class).check(context.getBean(RaftServer.class));
       assertThat(health.toString()).contains("DOWN", "the replica of own has stopped");
     }
   }
@@ -96,10 +105,13 @@ final class LifecycleStarterTest {
   void temporaryServerLeavesNothingBehind() {
     CompletableFuture<Path> state = new CompletableFuture<>();
     RaftServerCustomizer own =
-        server -> server.group("own", path -> {
-          state.complete(path);
-          return new FailingMachine();
-        });
+        server ->
+            server.group(
+                "own",
+                path -> {
+                  state.complete(path);
+                  return new FailingMachine();
+                });
     properties.put("balsa.raft.servers", "production:2380");
     Path data;
     try (var context = start(event -> {}, own)) {

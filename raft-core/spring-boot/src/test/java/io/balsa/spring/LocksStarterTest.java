@@ -80,7 +80,8 @@ final class LocksStarterTest {
       Context leadership = server.events.take().getContext();
       try (var second = start("servers=" + address)) {
         client = second.getBean(Service.class);
-        assertThatThrownBy(() -> second.getBean(RaftAdmin.class).setReplicas(1)).hasMessageContaining("doesn't allow administration");
+        assertThatThrownBy(() -> second.getBean(RaftAdmin.class).setReplicas(1))
+            .hasMessageContaining("doesn't allow administration");
         assertLocksExclude(server, client);
         assertJobsExclude(server, client);
 

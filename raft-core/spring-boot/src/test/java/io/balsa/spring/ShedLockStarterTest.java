@@ -95,8 +95,6 @@ final class ShedLockStarterTest {
   }
 
   private ConfigurableApplicationContext start(Class<?>... sources) {
-    return new SpringApplicationBuilder(sources)
-        .web(WebApplicationType.NONE)
-        .run();
+    return new SpringApplicationBuilder(sources).web(WebApplicationType.NONE).run();
   }
 }

@@ -42,7 +42,8 @@ final class StarterTest {
     @Override
     public Transport.Dialer dialer() {
       Transport.Dialer dialer = network.dialer();
-      return (endpoint, request, timeout) -> dialer.request(endpoint.replace(".pods:2380", ""), request, timeout);
+      return (endpoint, request, timeout) ->
+          dialer.request(endpoint.replace(".pods:2380", ""), request, timeout);
     }
   }
 
@@ -55,8 +56,11 @@ final class StarterTest {
 
       job.admin().bootstrap();
       job.admin().awaitReady(Duration.ofMinutes(1));
-      assertThat(job.admin().status().hosts()).extracting(ClusterStatus.Host::name).containsExactly("app-0");
-      LifecycleStarterTest.await(() -> health(host).startsWith("UP") && health(further).startsWith("UP"));
+      assertThat(job.admin().status().hosts())
+          .extracting(ClusterStatus.Host::name)
+          .containsExactly("app-0");
+      LifecycleStarterTest.await(
+          () -> health(host).startsWith("UP") && health(further).startsWith("UP"));
       assertThat(further.getBean(ReplicatedLocks.class).acquire("x").join().token()).isPositive();
       assertThat(metric(host, "balsa.raft.leader")).isEqualTo(1);
     }
@@ -65,7 +69,8 @@ final class StarterTest {
   private ConfigurableApplicationContext start(String pod) {
     return new SpringApplicationBuilder(Application.class)
         .web(WebApplicationType.NONE)
-        .initializers(context -> context.getBeanFactory().registerSingleton("network", new Dns(network)))
+        .initializers(
+            context -> context.getBeanFactory().registerSingleton("network", new Dns(network)))
         .run(
             "--balsa.raft.name=" + pod,
             "--balsa.raft.stateful-set.service=pods:2380",

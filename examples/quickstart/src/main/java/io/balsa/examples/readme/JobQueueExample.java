@@ -46,8 +46,6 @@ public final class JobQueueExample {
     /** Moves a job that has failed to the end of the queue. */
     void fail(long job, Caller worker);
 
-    
-
     @Query
     int waiting();
 
@@ -84,11 +82,9 @@ public final class JobQueueExample {
     public void fail(long job, Caller worker) {
       Job failed = jobOf(worker, job);
       jobs.remove(job);
-      
+
       jobs.put(++lastId, new Job(lastId, failed.task(), 0, failed.failures() + 1));
     }
-
-    
 
     private Job jobOf(Caller worker, long job) {
       Job found = jobs.get(job);

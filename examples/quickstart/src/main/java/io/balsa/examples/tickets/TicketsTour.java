@@ -21,14 +21,18 @@ public final class TicketsTour {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Path directory = Trees.temporary("balsa-tickets-");
-  private final String seeds = HOSTS.stream().map(name -> name + "=" + FreePorts.HOST + ":" + FreePorts.take()).collect(Collectors.joining(","));
+  private final String seeds =
+      HOSTS.stream()
+          .map(name -> name + "=" + FreePorts.HOST + ":" + FreePorts.take())
+          .collect(Collectors.joining(","));
   private final Map<String, Process> servers = new ConcurrentHashMap<>();
 
   private TicketsTour() {}
 
   public static void main(String[] args) {
     if (args.length > 0) {
-      System.out.println("Usage: tickets\nStarts three servers, draws a ticket, kills the leader, draws another, and cleans up.");
+      System.out.println(
+          "Usage: tickets\nStarts three servers, draws a ticket, kills the leader, draws another, and cleans up.");
       System.exit(args[0].equals("--help") ? 0 : 2);
     }
     run(System.out);
@@ -58,7 +62,12 @@ public final class TicketsTour {
     out.println(status + "\n");
     GettingStarted.draw(seeds, out);
 
-    String leader = status.groups().stream().filter(group -> group.name().equals("tickets")).flatMap(group -> group.leader().stream()).findAny().orElse("n1");
+    String leader =
+        status.groups().stream()
+            .filter(group -> group.name().equals("tickets"))
+            .flatMap(group -> group.leader().stream())
+            .findAny()
+            .orElse("n1");
     out.println("killing " + leader);
     kill(Objects.requireNonNull(servers.get(leader)));
     GettingStarted.draw(seeds, out);

@@ -59,7 +59,9 @@ class HealthyClusterTest {
   @Test
   void restartJoinAndLeaveCauseNoWarning() throws InterruptedException {
     List<Integer> ports = FreePorts.take(4);
-    String seeds = "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d".formatted(ports.get(0), ports.get(1), ports.get(2));
+    String seeds =
+        "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
+            .formatted(ports.get(0), ports.get(1), ports.get(2));
     List.of("n1", "n2", "n3").forEach(name -> start(name, seeds));
     RaftAdmin admin = server("n1").admin();
     admin.bootstrap();
@@ -90,6 +92,7 @@ class HealthyClusterTest {
   }
 
   private void start(String name, String seeds) {
-    servers.put(name, JobQueueExample.start(RaftServer.builder(name, dir.resolve(name), seeds), done::add));
+    servers.put(
+        name, JobQueueExample.start(RaftServer.builder(name, dir.resolve(name), seeds), done::add));
   }
 }

@@ -15,8 +15,6 @@ abstract class LocksExample {
     void stop();
   }
 
-  
-
   abstract void ship(long id, long token);
 
   abstract void export(long token);
@@ -57,6 +55,4 @@ abstract class LocksExample {
     election.close();
     return address;
   }
-
-  
 }

@@ -40,7 +40,8 @@ class ShardedStoreTest {
       server.admin().bootstrap();
       assertThat(ShardedStore.run("add", seeds, "alice", "5")).isEqualTo("5");
       assertThat(ShardedStore.add(server, "bob", 7)).isEqualTo(7);
-      assertThatThrownBy(() -> ShardedStore.add(server, "bob", -8)).hasMessageContaining("insufficient funds");
+      assertThatThrownBy(() -> ShardedStore.add(server, "bob", -8))
+          .hasMessageContaining("insufficient funds");
     }
     try (RaftServer server = ShardedStore.serve("n1", dir, seeds)) {
       assertThat(ShardedStore.get(server, "alice")).isEqualTo(5);

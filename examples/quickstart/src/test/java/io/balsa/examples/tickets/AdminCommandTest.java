@@ -27,7 +27,11 @@ class AdminCommandTest {
   @Test
   void exitCodesFollowTheCluster(@TempDir Path dir) {
     assertThat(run(1, "--timeout=0 SEEDS bootstrap")).contains("not finished");
-    try (var server = RaftServer.builder("n1", dir, seeds).groups((name, state) -> JobLeases.hosting().apply(state)).allowAdministration(client -> true).start()) {
+    try (var server =
+        RaftServer.builder("n1", dir, seeds)
+            .groups((name, state) -> JobLeases.hosting().apply(state))
+            .allowAdministration(client -> true)
+            .start()) {
       assertThat(json(3).get("pending").getAsString()).contains("belongs to no cluster");
       run(0, "SEEDS bootstrap");
       long cluster = server.identity().cluster();
@@ -38,7 +42,9 @@ class AdminCommandTest {
       run(0, "SEEDS await-ready");
       assertThat(run(0, "SEEDS status")).containsPattern("own +n1 +n1 +n1");
       assertThat(json(0).getAsJsonArray("groups").get(2).toString())
-          .isEqualTo("{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','isDeleted':false}".replace('\'', '"'));
+          .isEqualTo(
+              "{'name':'own','places':['n1'],'ready':['n1'],'leader':'n1','isDeleted':false}"
+                  .replace('\'', '"'));
       assertThat(run(1, "SEEDS remove-host n9")).contains("Nothing was changed");
     }
   }

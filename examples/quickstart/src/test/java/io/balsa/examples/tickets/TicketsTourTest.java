@@ -15,6 +15,7 @@ class TicketsTourTest {
   void numbersContinueAfterTheLeaderIsKilled() {
     var out = new ByteArrayOutputStream();
     TicketsTour.run(new PrintStream(out, true, UTF_8));
-    assertThat(out.toString(UTF_8)).containsSubsequence("3 replicas: ready", "ticket 1,", "killing", "ticket 2,");
+    assertThat(out.toString(UTF_8))
+        .containsSubsequence("3 replicas: ready", "ticket 1,", "killing", "ticket 2,");
   }
 }

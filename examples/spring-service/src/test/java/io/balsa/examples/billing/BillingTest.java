@@ -76,7 +76,10 @@ final class BillingTest {
     Disk files = volume(number).mount(process);
     RaftServer.Builder builder =
         RaftServer.builder(name(number), Path.of("/data"), seed(number))
-            .hosts(IntStream.range(0, hosts).mapToObj(BillingTest::seed).collect(Collectors.joining(",")))
+            .hosts(
+                IntStream.range(0, hosts)
+                    .mapToObj(BillingTest::seed)
+                    .collect(Collectors.joining(",")))
             .network(new SimEndpoints(network, process))
             .environment(process, files)
             .logStore(path -> FileLogStore.on(files, path, 64 << 10));

@@ -223,7 +223,8 @@ public final class SimulateMain implements Callable<Integer> {
   /** Returns the limits of the runs, which each of the workloads must support. */
   private RunScope scope(List<Workload> workloads, long firstSeed) {
     rejectIf(
-        majorityStart && (workloads.contains(Workload.STORE) || workloads.contains(Workload.CLUSTER)),
+        majorityStart
+            && (workloads.contains(Workload.STORE) || workloads.contains(Workload.CLUSTER)),
         "--majority-start doesn't apply to the store or to servers");
     RunScope scope =
         new RunScope(

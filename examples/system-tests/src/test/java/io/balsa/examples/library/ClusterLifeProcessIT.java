@@ -92,7 +92,8 @@ final class ClusterLifeProcessIT {
     start("n3", "n4");
     settle("n3", "n4", "n5");
 
-    // A restore loses what isn't archived yet. The locks aren't restored, because they would grant nothing for a minute.
+    // A restore loses what isn't archived yet. The locks aren't restored, because they would grant
+    // nothing for a minute.
     stopWriters();
     awaitArchive();
     admin("delete-group", GROUP);
@@ -105,11 +106,23 @@ final class ClusterLifeProcessIT {
 
   /** Each call has waited for its outcome, so the journal contains nothing else. */
   private void assertJournalHasExactlyTheReceipts() {
-    List<Receipt> ordered = receipts.stream().sorted(Comparator.comparing(Receipt::position)).toList();
-    Stream<String> journal = clients.get(0).group(GROUP).query(ReadMode.LINEARIZABLE, Bytes.EMPTY).join().toUtf8().lines();
-    assertThat(journal.map(Long::valueOf)).doesNotHaveDuplicates().containsExactlyElementsOf(ordered.stream().map(Receipt::token).toList());
+    List<Receipt> ordered =
+        receipts.stream().sorted(Comparator.comparing(Receipt::position)).toList();
+    Stream<String> journal =
+        clients
+            .get(0)
+            .group(GROUP)
+            .query(ReadMode.LINEARIZABLE, Bytes.EMPTY)
+            .join()
+            .toUtf8()
+            .lines();
+    assertThat(journal.map(Long::valueOf))
+        .doesNotHaveDuplicates()
+        .containsExactlyElementsOf(ordered.stream().map(Receipt::token).toList());
     assertThat(ordered).extracting(Receipt::position).doesNotHaveDuplicates();
-    assertThat(ordered.stream().filter(Receipt::wasHeld).map(Receipt::token)).hasSizeGreaterThan(receipts.size() / 2).isSorted();
+    assertThat(ordered.stream().filter(Receipt::wasHeld).map(Receipt::token))
+        .hasSizeGreaterThan(receipts.size() / 2)
+        .isSorted();
   }
 
   private void append(RaftClient client) {
@@ -120,7 +133,10 @@ final class ClusterLifeProcessIT {
   }
 
   private void startWriters() {
-    clients.forEach(client -> writers.add(new Repeater("writer", () -> Duration.ofMillis(100), () -> append(client))));
+    clients.forEach(
+        client ->
+            writers.add(
+                new Repeater("writer", () -> Duration.ofMillis(100), () -> append(client))));
   }
 
   private void stopWriters() {
@@ -137,7 +153,9 @@ final class ClusterLifeProcessIT {
     }
     assertThat(receipts).hasSizeGreaterThanOrEqualTo(expected);
     JsonObject status = JsonParser.parseString(status()).getAsJsonObject();
-    assertThat(status.getAsJsonArray("hosts")).map(host -> host.getAsJsonObject().get("name").getAsString()).containsExactly(hosts);
+    assertThat(status.getAsJsonArray("hosts"))
+        .map(host -> host.getAsJsonObject().get("name").getAsString())
+        .containsExactly(hosts);
   }
 
   /** An election on a busy machine makes the cluster unready again, so the exit code doesn't matter. */
@@ -147,14 +165,20 @@ final class ClusterLifeProcessIT {
 
   /** Waits until the archive yields all commands so far. */
   private void awaitArchive() {
-    Archive archive = new Archive(ObjectStore.directory(dir.resolve("archive").resolve(GROUP)), Optional.empty());
-    Await.until("the archive has all commands", PATIENCE, () -> Trees.unchecked(() -> archivedCommands(archive)) == receipts.size());
+    Archive archive =
+        new Archive(ObjectStore.directory(dir.resolve("archive").resolve(GROUP)), Optional.empty());
+    Await.until(
+        "the archive has all commands",
+        PATIENCE,
+        () -> Trees.unchecked(() -> archivedCommands(archive)) == receipts.size());
   }
 
   private long archivedCommands(Archive archive) throws IOException {
     Path state = dir.resolve("archived");
     try (Journal journal = new Journal(state)) {
-      archive.readLatest().restore(SessionStateMachine.of(journal, ResultCodec.BYTES), LogPoint.LATEST);
+      archive
+          .readLatest()
+          .restore(SessionStateMachine.of(journal, ResultCodec.BYTES), LogPoint.LATEST);
       return journal.read(Journal::count);
     } finally {
       Trees.delete(state);
@@ -162,18 +186,29 @@ final class ClusterLifeProcessIT {
   }
 
   private RaftClient connect() {
-    return RaftClient.builder(endpoint("n1")).network(NettyNetwork.tls(JournalServer.tls(dir, "app"))).timeout(PATIENCE).connect();
+    return RaftClient.builder(endpoint("n1"))
+        .network(NettyNetwork.tls(JournalServer.tls(dir, "app")))
+        .timeout(PATIENCE)
+        .connect();
   }
 
   private record Result(int code, String output) {}
 
   private void admin(String... words) {
     Result result = execute("admin", words);
-    assertThat(result.code()).as("%s: %s; logs in %s", List.of(words), result.output(), dir).isZero();
+    assertThat(result.code())
+        .as("%s: %s; logs in %s", List.of(words), result.output(), dir)
+        .isZero();
   }
 
   private Result execute(String user, String... words) {
-    List<String> args = new ArrayList<>(List.of("--cert=" + dir.resolve(user + ".pem"), "--key=" + dir.resolve(user + ".key"), "--cacert=" + dir.resolve("ca.pem"), "--timeout=" + PATIENCE.toSeconds()));
+    List<String> args =
+        new ArrayList<>(
+            List.of(
+                "--cert=" + dir.resolve(user + ".pem"),
+                "--key=" + dir.resolve(user + ".key"),
+                "--cacert=" + dir.resolve("ca.pem"),
+                "--timeout=" + PATIENCE.toSeconds()));
     args.add(endpoint("n3") + "," + endpoint("n4"));
     args.addAll(List.of(words));
     var output = new ByteArrayOutputStream();
@@ -186,7 +221,10 @@ final class ClusterLifeProcessIT {
   }
 
   private void start(String host, String... others) {
-    String seeds = Stream.concat(Stream.of(host), Stream.of(others)).map(name -> name + "=" + endpoint(name)).collect(Collectors.joining(","));
+    String seeds =
+        Stream.concat(Stream.of(host), Stream.of(others))
+            .map(name -> name + "=" + endpoint(name))
+            .collect(Collectors.joining(","));
     List<String> command =
         List.of(
             System.getProperty("java.home") + "/bin/java",
@@ -195,7 +233,8 @@ final class ClusterLifeProcessIT {
             "-XX:TieredStopAtLevel=1",
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-BytecodeVerificationRemote", // starts faster
-            "-Djava.io.tmpdir=" + dir, // for RocksDB's library, which a killed process leaves behind
+            "-Djava.io.tmpdir="
+                + dir, // for RocksDB's library, which a killed process leaves behind
             "-Dlogback.configurationFile=io/balsa/kv/testkit/logback.xml",
             "-cp",
             System.getProperty("java.class.path"),

@@ -67,7 +67,8 @@ final class JournalServer {
     RaftServer.builder(args[1], root.resolve(args[1]), args[2])
         .group(GROUP, Journal::new)
         .network(NettyNetwork.tls(tls(root, args[1]), PeerIdentity.commonName()))
-        .allowAdministration(client -> client.flatMap(CertificateNames::commonName).equals(Optional.of("admin")))
+        .allowAdministration(
+            client -> client.flatMap(CertificateNames::commonName).equals(Optional.of("admin")))
         .logStore(path -> FileLogStore.on(Disk.ofSystem(), path, 1 << 20))
         .archive(root.resolve("archive"))
         // New replicas must need snapshots.

@@ -1,11 +1,11 @@
 package io.balsa.kv.server;
-import io.balsa.raft.model.Membership;
 
 import io.balsa.kv.members.BootstrapInfo;
 import io.balsa.kv.members.InitialCluster;
 import io.balsa.kv.members.MemberUrls;
 import io.balsa.kv.model.MemberId;
 import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig.BootstrapQuorum;
 import java.util.Collections;

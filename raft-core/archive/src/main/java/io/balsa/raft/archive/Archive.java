@@ -1,6 +1,5 @@
 package io.balsa.raft.archive;
 
-import java.util.function.UnaryOperator;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import java.io.IOException;
@@ -13,6 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /** The snapshots and log entries of one group in an object store. Thread-safe. Methods block while they read. */

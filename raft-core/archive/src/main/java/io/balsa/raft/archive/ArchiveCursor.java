@@ -1,12 +1,11 @@
 package io.balsa.raft.archive;
-import java.util.stream.Collectors;
-import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.model.Membership;
 
 import io.balsa.raft.LogBatch;
 import io.balsa.raft.archive.ObjectCodec.SegmentBody;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.Entry;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 
 /** Reads each entry of a timeline once and in order. For one thread at a time. A failed call can be repeated. */
 public final class ArchiveCursor {
@@ -129,7 +129,10 @@ public final class ArchiveCursor {
 
   /** Returns the members of a restored group with the version that it had reached. */
   Membership withVersion(Membership members) {
-    return version == 0 ? members : members.withVersions(members.members().stream().collect(Collectors.toMap(id -> id, id -> version)));
+    return version == 0
+        ? members
+        : members.withVersions(
+            members.members().stream().collect(Collectors.toMap(id -> id, id -> version)));
   }
 
   private ArchiveException missing(long lastIndex) {

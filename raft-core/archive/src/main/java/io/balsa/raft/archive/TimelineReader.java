@@ -1,5 +1,4 @@
 package io.balsa.raft.archive;
-import java.util.function.LongFunction;
 
 import io.balsa.raft.OfflineLog;
 import io.balsa.raft.archive.ObjectCodec.Manifest;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -197,12 +197,22 @@ public final class TimelineReader {
       String newTimeline,
       LogStore log,
       SnapshotStore snapshots,
-      GroupId group, Membership members) throws IOException {
+      GroupId group,
+      Membership members)
+      throws IOException {
     return restoreNode(machine, limit, newTimeline, log, snapshots, group, index -> members);
   }
 
   /** Like the other {@code restoreNode}, for members whose data depends on the index of the last restored entry. */
-  public LogPoint restoreNode(StateMachine<?> machine, LogPoint limit, String newTimeline, LogStore log, SnapshotStore snapshots, GroupId group, LongFunction<Membership> members) throws IOException {
+  public LogPoint restoreNode(
+      StateMachine<?> machine,
+      LogPoint limit,
+      String newTimeline,
+      LogStore log,
+      SnapshotStore snapshots,
+      GroupId group,
+      LongFunction<Membership> members)
+      throws IOException {
     if (!log.open(group).isEmpty()
         || (machine instanceof DurableStateMachine<?> old && old.lastApplied().index() > 0)) {
       throw new IOException(
@@ -213,7 +223,10 @@ public final class TimelineReader {
     Position last = cursor.replay(machine, limit);
     EntryId id = new EntryId(last.term(), last.index());
     SnapshotMeta meta =
-        new SnapshotMeta(id, new MembershipEntry(id, cursor.withVersion(members.apply(id.index()))), last.point().timeMillis());
+        new SnapshotMeta(
+            id,
+            new MembershipEntry(id, cursor.withVersion(members.apply(id.index()))),
+            last.point().timeMillis());
     // A durable state that records only commands can end before the last entry.
     if (!(machine instanceof DurableStateMachine<?> durable && durable.flush().equals(id))) {
       try (Snapshot state = machine.capture();

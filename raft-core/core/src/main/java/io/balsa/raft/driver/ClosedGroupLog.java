@@ -1,16 +1,17 @@
 package io.balsa.raft.driver;
+
 import io.balsa.raft.model.Bytes;
-import java.util.function.Consumer;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.HardState;
-import java.util.List;
-import io.balsa.raft.spi.LogStore;
-import java.util.Optional;
 import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.spi.LogStore;
+import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Consumer;
 
 /** The log store of a running host, as {@link io.balsa.raft.OfflineLog} may use it for a closed group. */
 record ClosedGroupLog(LogStore store, Consumer<PersistBatch> writer) implements LogStore {

@@ -1,8 +1,8 @@
 package io.balsa.raft.driver;
 
 import io.balsa.raft.model.Bytes;
-import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.model.NodeId;
+import io.balsa.raft.protocol.bootstrap.Cluster;
 import io.balsa.raft.protocol.bootstrap.DirectoryState;
 import io.balsa.raft.protocol.bootstrap.DirectoryState.Ballot;
 import java.io.ByteArrayInputStream;

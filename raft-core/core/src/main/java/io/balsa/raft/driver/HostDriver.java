@@ -1,5 +1,4 @@
 package io.balsa.raft.driver;
-import java.util.function.BiConsumer;
 
 import io.balsa.raft.message.GroupMessage;
 import io.balsa.raft.message.Message.ProposeRejected;
@@ -36,6 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -222,13 +222,16 @@ public final class HostDriver implements AutoCloseable {
   }
 
   /** See {@link io.balsa.raft.RaftHost#useStores}. */
-public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
-checkNotOwnThread();
-var unused = whileClosed(group, () -> {
-task.accept(storedGroups.logOfClosedGroup(), context.snapshotStore());
-return true;
-});
-}
+  public void useStores(GroupId group, BiConsumer<LogStore, SnapshotStore> task) {
+    checkNotOwnThread();
+    var unused =
+        whileClosed(
+            group,
+            () -> {
+              task.accept(storedGroups.logOfClosedGroup(), context.snapshotStore());
+              return true;
+            });
+  }
 
   /** Uses the stores for a group that isn't open. A stopping host waits for the call before it closes them. */
   private <T> T whileClosed(GroupId group, Supplier<T> call) {

@@ -114,7 +114,9 @@ public final class StoredGroups {
           group + ": a witness has no data. Recover another member. Nothing was written");
     }
     recovery.write().map(List::of).ifPresent(log::persist);
-    long term = Epochs.firstTermAfter(Math.max(knownEpoch, Epochs.of(recovered.hardState().term())), self.value());
+    long term =
+        Epochs.firstTermAfter(
+            Math.max(knownEpoch, Epochs.of(recovered.hardState().term())), self.value());
     EntryId id = new EntryId(term, recovered.lastIndex() + 1);
     long timeMillis = recovery.timeAt(log, group, recovered.lastIndex());
     // The group's version must not fall, although a removed node has no recorded one.
@@ -124,7 +126,14 @@ public final class StoredGroups {
             .withEndpoints(old.endpoints())
             .withVersions(versions)
             .withData(data.apply(old));
-    log.persist(List.of(new PersistBatch(group, 1, Optional.of(new HardState(term, Optional.of(self))), Optional.empty(), List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
+    log.persist(
+        List.of(
+            new PersistBatch(
+                group,
+                1,
+                Optional.of(new HardState(term, Optional.of(self))),
+                Optional.empty(),
+                List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
     return new MembershipEntry(id, soleVoter);
   }
 }

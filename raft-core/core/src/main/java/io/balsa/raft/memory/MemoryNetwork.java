@@ -47,13 +47,13 @@ public final class MemoryNetwork implements Transport.Network {
   }
 
   /** A host's endpoint must be its node id. */
-@Override
-public Transport transport(NodeId self, String endpoint) {
-return transport(self);
-}
+  @Override
+  public Transport transport(NodeId self, String endpoint) {
+    return transport(self);
+  }
 
-/** Returns a dialer for clients. A host's endpoint is its node id. Broken links don't affect clients. */
-@Override
+  /** Returns a dialer for clients. A host's endpoint is its node id. Broken links don't affect clients. */
+  @Override
   public Transport.Dialer dialer() {
     RaftRuntime.Lane lane = runtime.lane("balsa-memory-dialer");
     return (endpoint, request, timeout) -> {

@@ -72,7 +72,7 @@ final class DurableSessions<R> extends SessionStateMachine<R>
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     durable.restore(meta, snapshot);
     table = journal.load();
-changeListener.run();
+    changeListener.run();
   }
 
   @Override

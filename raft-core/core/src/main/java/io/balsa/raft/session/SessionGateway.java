@@ -1,10 +1,10 @@
 package io.balsa.raft.session;
 
-import java.util.function.Predicate;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Proposes the commands of remote {@link RaftSession}s on a member, so that no client can end another's session. It
@@ -23,7 +23,8 @@ public final class SessionGateway<R> {
   private final EstimatedLogTime time;
 
   /** @param isReserved tells the commands of the state machine that only members may propose. Must not block */
-  public SessionGateway(RaftNode<SessionResult<R>> node, SessionLimits limits, Predicate<Bytes> isReserved) {
+  public SessionGateway(
+      RaftNode<SessionResult<R>> node, SessionLimits limits, Predicate<Bytes> isReserved) {
     this.isReserved = isReserved;
     this.node = node;
     this.limits = limits;
@@ -47,8 +48,10 @@ public final class SessionGateway<R> {
   }
 
   private SessionCommand restamp(SessionCommand command, long stamp) {
-    if ((command instanceof SessionCommand.Numbered inSession && isReserved.test(inSession.command()))
-        || (command instanceof SessionCommand.WithoutSession bare && isReserved.test(bare.command()))) {
+    if ((command instanceof SessionCommand.Numbered inSession
+            && isReserved.test(inSession.command()))
+        || (command instanceof SessionCommand.WithoutSession bare
+            && isReserved.test(bare.command()))) {
       throw new IllegalStateException("only members may propose this command");
     }
     if (command instanceof SessionCommand.Numbered numbered) {

@@ -45,7 +45,7 @@ public sealed class SessionStateMachine<R> implements StateMachine<SessionResult
   private final StateMachine<R> stateMachine;
   private final ResultCodec<R> codec;
   SessionTable table = new SessionTable();
-Runnable changeListener = () -> {};
+  Runnable changeListener = () -> {};
 
   /** Throws {@link InvalidConfigException} if the state machine is a {@link DurableStateMachine}; see {@link #of}. */
   public SessionStateMachine(StateMachine<R> stateMachine, ResultCodec<R> codec) {
@@ -87,11 +87,11 @@ Runnable changeListener = () -> {};
   }
 
   /** Sets a task that runs on the apply thread after each batch of entries and each restore. Call it before the node starts. */
-public void afterChange(Runnable task) {
-changeListener = task;
-}
+  public void afterChange(Runnable task) {
+    changeListener = task;
+  }
 
-/** Returns the wrapped state machine, for queries. */
+  /** Returns the wrapped state machine, for queries. */
   public StateMachine<R> inner() {
     return stateMachine;
   }
@@ -135,13 +135,13 @@ changeListener = task;
   @Override
   public void applyAll(List<Entry> commands, EntryId through, Results<SessionResult<R>> results) {
     applyBatch(commands, through, results::add, results::progress);
-changeListener.run();
+    changeListener.run();
   }
 
   List<SessionResult<R>> applyAll(List<Entry> commands, EntryId through) {
     List<SessionResult<R>> results = new ArrayList<>();
     applyBatch(commands, through, results::add, () -> {});
-changeListener.run();
+    changeListener.run();
     return results;
   }
 
@@ -180,7 +180,7 @@ changeListener.run();
   public void restore(SnapshotMeta meta, DataInputStream snapshot) throws IOException {
     table = SessionTable.readFrom(snapshot);
     stateMachine.restore(meta, snapshot);
-changeListener.run();
+    changeListener.run();
   }
 
   @Override
@@ -240,19 +240,20 @@ changeListener.run();
    * results must have equal encodings on all nodes. An exception stops the node.
    */
   public interface ResultCodec<R> {
-    ResultCodec<Bytes> BYTES = new ResultCodec<>() {
-@Override
-public Bytes encode(Bytes result) {
-return result;
-}
+    ResultCodec<Bytes> BYTES =
+        new ResultCodec<>() {
+          @Override
+          public Bytes encode(Bytes result) {
+            return result;
+          }
 
-@Override
-public Bytes decode(Bytes bytes) {
-return bytes;
-}
-};
+          @Override
+          public Bytes decode(Bytes bytes) {
+            return bytes;
+          }
+        };
 
-ResultCodec<Long> LONG =
+    ResultCodec<Long> LONG =
         new ResultCodec<>() {
           @Override
           public Bytes encode(Long result) {

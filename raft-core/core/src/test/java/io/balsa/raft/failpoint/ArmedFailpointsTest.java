@@ -1,10 +1,10 @@
 package io.balsa.raft.failpoint;
-import io.balsa.raft.failpoint.library.RaftFailpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package io.balsa.raft.failpoint;
-import io.balsa.raft.failpoint.library.RaftFailpoint;
 
+import io.balsa.raft.failpoint.library.RaftFailpoint;
 import java.lang.management.ManagementFactory;
 import java.util.Locale;
 

@@ -13,8 +13,6 @@ import java.util.Optional;
 final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K, V>>> {
   private Map<K, V> entries = new LinkedHashMap<>();
 
-  
-
   @Override
   public Optional<V> put(K key, V value) {
     return Optional.ofNullable(entries.put(key, value));
@@ -61,9 +59,8 @@ final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K,
 
   @Override
   public void load(List<Entry<K, V>> saved) {
-    
+
     entries = new LinkedHashMap<>();
     saved.forEach(entry -> entries.put(entry.key(), entry.value()));
-    
   }
 }

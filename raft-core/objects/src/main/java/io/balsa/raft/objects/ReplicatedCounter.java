@@ -45,7 +45,6 @@ public final class ReplicatedCounter {
 
   /** Registers a listener, which receives the value now and after changes. Several quick changes can be reported as one. */
   public void addListener(LongConsumer listener) {
-    counter.addListener(
-        () -> listener.accept(counter.forListener().get()));
+    counter.addListener(() -> listener.accept(counter.forListener().get()));
   }
 }

@@ -38,9 +38,13 @@ public final class ReplicatedMap<K, V> {
    * @param version raise it when the keys or values gain fields. Only JSON's types can mark these with {@link Since}; with
    *     another codec, all changes are refused until all replicas run the version
    */
-  public static Function<Path, StateMachine<Bytes>> hosting(Class<?> key, Class<?> value, Codec codec, int version) {
+  public static Function<Path, StateMachine<Bytes>> hosting(
+      Class<?> key, Class<?> value, Codec codec, int version) {
     return TypedMachine.hosting(
-        operations("map", key, value, codec), MapState::new, version, codec instanceof JsonCodec ? 0 : version);
+        operations("map", key, value, codec),
+        MapState::new,
+        version,
+        codec instanceof JsonCodec ? 0 : version);
   }
 
   /** Like {@link #of(RaftGroup, Class, Class, Codec)}, with {@link Codec#json()}. */
@@ -49,14 +53,17 @@ public final class ReplicatedMap<K, V> {
   }
 
   /** Returns the map that a group hosts. Throws an {@link InvalidConfigException} if the codec doesn't support a type. */
-  public static <K, V> ReplicatedMap<K, V> of(RaftGroup group, Class<K> key, Class<V> value, Codec codec) {
+  public static <K, V> ReplicatedMap<K, V> of(
+      RaftGroup group, Class<K> key, Class<V> value, Codec codec) {
     Operations<MapOperations<K, V>> operations = operations(group.name(), key, value, codec);
     return new ReplicatedMap<>(
-        new ReplicatedObject<>(group, operations), operations.types().of(key, "a key of " + group.name()));
+        new ReplicatedObject<>(group, operations),
+        operations.types().of(key, "a key of " + group.name()));
   }
 
   @SuppressWarnings("unchecked") // A class literal has no type arguments.
-  private static <K, V> Operations<MapOperations<K, V>> operations(String name, Class<K> key, Class<V> value, Codec codec) {
+  private static <K, V> Operations<MapOperations<K, V>> operations(
+      String name, Class<K> key, Class<V> value, Codec codec) {
     Class<MapOperations<K, V>> type = (Class<MapOperations<K, V>>) (Class<?>) MapOperations.class;
     return new Operations<>(name, type, new ValueType.Factory(codec, Map.of("K", key, "V", value)));
   }

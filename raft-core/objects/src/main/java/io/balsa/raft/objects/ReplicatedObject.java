@@ -1,9 +1,9 @@
 package io.balsa.raft.objects;
 
-import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.objects.Proxies.Encoded;
+import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionException;
@@ -84,7 +84,8 @@ public final class ReplicatedObject<T> {
   }
 
   /** Like {@link #hosting(Class, Supplier, Codec, int)}, with {@link Codec#json()} and version 0. */
-  public static <T> Function<Path, StateMachine<Bytes>> hosting(Class<T> type, Supplier<? extends T> initial) {
+  public static <T> Function<Path, StateMachine<Bytes>> hosting(
+      Class<T> type, Supplier<? extends T> initial) {
     return hosting(type, initial, Codec.json(), 0);
   }
 

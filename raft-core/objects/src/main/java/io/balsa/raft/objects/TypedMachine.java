@@ -53,7 +53,8 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
 
   /** @throws InvalidConfigException if the state of the object can't be replicated */
   @SuppressWarnings("unchecked") // The codec checks the type of the state.
-  private TypedMachine(Operations<?> operations, Object object, int version, int versionOfAllCommands) {
+  private TypedMachine(
+      Operations<?> operations, Object object, int version, int versionOfAllCommands) {
     if (!(object instanceof Savable)) {
       throw new InvalidConfigException(
           object.getClass()
@@ -61,7 +62,8 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
     }
     this.operations = operations;
     this.object = (Savable<Object>) object;
-    this.state = operations.types().of(typeOfState(object.getClass()), "the state of " + operations.name());
+    this.state =
+        operations.types().of(typeOfState(object.getClass()), "the state of " + operations.name());
     this.version = version;
     this.versionOfAllCommands = versionOfAllCommands;
   }
@@ -128,7 +130,8 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
       throw new CommandRefusedException(
           e.getMessage() + ". If the caller is newer, upgrade the hosts first");
     }
-    // The gate can't explain that the version wasn't raised, and ignores applications with version 0.
+    // The gate can't explain that the version wasn't raised, and ignores applications with version
+    // 0.
     if (required > version) {
       throw new CommandRefusedException(
           "the command requires version %d, but this host's object has version %d: raise it in ReplicatedObject.hosting"

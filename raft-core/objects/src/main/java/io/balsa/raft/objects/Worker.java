@@ -26,7 +26,7 @@ final class Worker<T> {
   private final Semaphore changes = new Semaphore(0);
 
   private final WakeUpTurn turn;
-  
+
   /** Whether the thread runs the task, which {@link #stop} must not interrupt. Guarded by the monitor of this object. */
   private boolean isInTask;
 
@@ -66,12 +66,12 @@ final class Worker<T> {
   }
 
   private void runTasks() {
-    
+
     while (!isClosed()) {
       try {
         workAfterChange();
       } catch (Exception | Error e) {
-        if (isClosed() ) {
+        if (isClosed()) {
           return;
         }
         log.warn("{} has failed, and continues in {} s", thread.getName(), PAUSE.toSeconds(), e);

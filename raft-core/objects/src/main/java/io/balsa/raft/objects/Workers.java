@@ -27,7 +27,8 @@ final class Workers {
     this.group = group;
   }
 
-  synchronized <T> Worker<T> start(ReplicatedObject<T> object, Call<T, Boolean> condition, VoidCall<T> task) {
+  synchronized <T> Worker<T> start(
+      ReplicatedObject<T> object, Call<T, Boolean> condition, VoidCall<T> task) {
     String name = "balsa-worker-%s-%d".formatted(group.name(), workers.size() + 1);
     Worker<T> worker = new Worker<>(name, object, new WakeUpTurn(wakeUps), condition, task);
     workers.add(worker);
@@ -63,7 +64,8 @@ final class Workers {
     var ends = running.stream().map(Worker::ended).toArray(CompletableFuture<?>[]::new);
     try {
       return runtime.await(
-          CompletableFuture.allOf(ends), Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
+          CompletableFuture.allOf(ends),
+          Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

@@ -254,7 +254,8 @@ final class CodecTest {
 
   /** Returns the version that a member requires for the value, whichever encoder has written it. */
   private static int requiredVersion(String json) {
-    StateMachine<Bytes> member = ReplicatedMap.hosting(Long.class, Chain.class, Codec.json(), 2).apply(Path.of(""));
+    StateMachine<Bytes> member =
+        ReplicatedMap.hosting(Long.class, Chain.class, Codec.json(), 2).apply(Path.of(""));
     MethodCall.Builder call =
         MethodCall.newBuilder()
             .setMethod("put/2")
@@ -313,7 +314,8 @@ final class CodecTest {
   void mapsCompareContents() {
     try (RaftClient client = RaftClient.builder("n0").network(new MemoryNetwork()).connect()) {
       ReplicatedMap<Blob, Long> map = ReplicatedMap.of(client.group("map"), Blob.class, Long.class);
-      assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L)).hasMessageContaining("needs equals");
+      assertThatThrownBy(() -> map.put(new Blob(new byte[1]), 1L))
+          .hasMessageContaining("needs equals");
     }
     MapState<String, Blob> state = new MapState<>();
     assertThat(state.putIfAbsent("a", new Blob(new byte[1]))).isTrue();

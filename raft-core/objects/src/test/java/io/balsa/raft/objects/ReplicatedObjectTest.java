@@ -113,7 +113,8 @@ final class ReplicatedObjectTest {
     final ReplicatedObject<Account> account;
     final ReplicatedMap<String, Long> rates;
     final ReplicatedCounter ids;
-    final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges = new LinkedBlockingQueue<>();
+    final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges =
+        new LinkedBlockingQueue<>();
 
     Bank(RaftService service) {
       account = ReplicatedObject.of(service.group("account"), Account.class);
@@ -207,7 +208,8 @@ final class ReplicatedObjectTest {
 
   @Test
   void commandsOfFormerLeadersAreRefused() throws Exception {
-    RaftNode<?> leader = accounts.stream().filter(node -> node.status().isLeader()).findFirst().orElseThrow();
+    RaftNode<?> leader =
+        accounts.stream().filter(node -> node.status().isLeader()).findFirst().orElseThrow();
     Bank bank = banks.get(2);
     Account current = bank.account.during(new LeaderTerm(leader.status().term()));
     assertThat(current.deposit(1)).isPositive();
@@ -300,7 +302,7 @@ final class ReplicatedObjectTest {
   void queriesCannotChangeTheObject() {
     Tickets local = ReplicatedObject.of(client.group("tickets"), Tickets.class).sync();
     assertThat(local.next()).isEqualTo(1);
-    
+
     assertThatThrownBy(local::takeInQuery)
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("the query Tickets.takeInQuery has changed the object");
@@ -368,7 +370,7 @@ final class ReplicatedObjectTest {
 
   @Test
   void refusalNamesTheMethodAndTheComponent() {
-    
+
     assertThatThrownBy(() -> ReplicatedObject.hosting(Box.class, BoxState::new))
         .isInstanceOf(InvalidConfigException.class)
         .hasMessageContainingAll("argument 1 of Box.add", "Item.content: java.lang.Object has");
@@ -379,18 +381,19 @@ final class ReplicatedObjectTest {
 
   @Test
   void unsuitableObjectsAreRefusedAtTheStart() {
-    
+
     assertThatThrownBy(() -> ReplicatedObject.hosting(Runnable.class, () -> () -> {}))
         .isInstanceOf(InvalidConfigException.class)
         .hasMessageContaining("must implement Savable");
-    
+
     assertThatThrownBy(() -> banks.get(0).account.async(account -> 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   void timeoutShowsTheCallerAndTheProblem() {
-    try (RaftClient impatient = cluster.client(dialer -> dialer).timeout(Duration.ofMillis(300)).connect()) {
+    try (RaftClient impatient =
+        cluster.client(dialer -> dialer).timeout(Duration.ofMillis(300)).connect()) {
       Account absent = ReplicatedObject.of(impatient.group("absent"), Account.class).sync();
       assertThatThrownBy(absent::balance)
           .isInstanceOf(ReadFailedException.class)

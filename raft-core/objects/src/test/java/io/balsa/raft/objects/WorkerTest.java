@@ -155,7 +155,11 @@ final class WorkerTest {
   @BeforeAll
   void start(@TempDir Path dir) {
     var machines = ReplicatedObject.hosting(Queue.class, QueueState::new);
-    cluster = new MemoryCluster(1, dir, builder -> builder.groups((name, path) -> machines.apply(path)).onOpen(nodes::put));
+    cluster =
+        new MemoryCluster(
+            1,
+            dir,
+            builder -> builder.groups((name, path) -> machines.apply(path)).onOpen(nodes::put));
     server = cluster.server(0);
   }
 

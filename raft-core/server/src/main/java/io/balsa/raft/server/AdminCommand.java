@@ -67,9 +67,16 @@ public final class AdminCommand {
         return 0;
       }
       require(words.size() >= 2, "name the endpoints of some hosts, and a command");
-      Duration timeout = Duration.ofSeconds(Integer.parseUnsignedInt(options.getOrDefault("--timeout", "30")));
-      try (RaftClient client = RaftClient.builder(words.get(0)).network(network(options)).timeout(timeout).connect()) {
-        return execute(client, words.get(1), words.subList(2, words.size()), options.containsKey("--json"), out);
+      Duration timeout =
+          Duration.ofSeconds(Integer.parseUnsignedInt(options.getOrDefault("--timeout", "30")));
+      try (RaftClient client =
+          RaftClient.builder(words.get(0)).network(network(options)).timeout(timeout).connect()) {
+        return execute(
+            client,
+            words.get(1),
+            words.subList(2, words.size()),
+            options.containsKey("--json"),
+            out);
       }
     } catch (IllegalArgumentException | InvalidConfigException | DateTimeException e) {
       err.println(e.getMessage() + "; see --help");
@@ -81,12 +88,20 @@ public final class AdminCommand {
   }
 
   private static Network network(Map<String, String> options) {
-    List<Path> files = Stream.of("--cert", "--key", "--cacert").filter(options::containsKey).map(options::get).map(Path::of).toList();
+    List<Path> files =
+        Stream.of("--cert", "--key", "--cacert")
+            .filter(options::containsKey)
+            .map(options::get)
+            .map(Path::of)
+            .toList();
     require(files.isEmpty() || files.size() == 3, "TLS needs --cert, --key and --cacert");
-    return files.isEmpty() ? Network.byDefault() : Network.byDefault().forClient(files.get(0), files.get(1), files.get(2));
+    return files.isEmpty()
+        ? Network.byDefault()
+        : Network.byDefault().forClient(files.get(0), files.get(1), files.get(2));
   }
 
-  private static int execute(RaftClient client, String command, List<String> args, boolean isJson, PrintStream out) {
+  private static int execute(
+      RaftClient client, String command, List<String> args, boolean isJson, PrintStream out) {
     RaftAdmin admin = client.admin();
     switch (command + "/" + args.size()) {
       case "status/0" -> {
@@ -104,8 +119,14 @@ public final class AdminCommand {
       case "undelete-group/1" -> admin.undeleteGroup(args.get(0));
       case "restore-group/1" -> admin.restoreGroup(args.get(0), Instant.MAX);
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
-      case "recover/0", "recover/1" -> out.println("recovered: " + admin.recover(args.stream().flatMap(lost -> Stream.of(lost.split(","))).toList()));
-      default -> throw new IllegalArgumentException("there is no command " + command + " with " + args.size() + " arguments");
+      case "recover/0", "recover/1" ->
+          out.println(
+              "recovered: "
+                  + admin.recover(
+                      args.stream().flatMap(lost -> Stream.of(lost.split(","))).toList()));
+      default ->
+          throw new IllegalArgumentException(
+              "there is no command " + command + " with " + args.size() + " arguments");
     }
     return 0;
   }

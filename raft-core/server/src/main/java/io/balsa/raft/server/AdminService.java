@@ -1,6 +1,5 @@
 package io.balsa.raft.server;
 
-import java.util.Optional;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
@@ -15,6 +14,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +40,12 @@ final class AdminService {
   private long formerLocksSeenAt;
 
   /** @param lane the lane of the {@link HostAgent} */
-  AdminService(ServerContext server, Replicas replicas, Archives archives, RaftRuntime.Lane lane, RaftRuntime.Lane timers) {
+  AdminService(
+      ServerContext server,
+      Replicas replicas,
+      Archives archives,
+      RaftRuntime.Lane lane,
+      RaftRuntime.Lane timers) {
     this.server = server;
     this.replicas = replicas;
     this.archives = archives;
@@ -55,51 +60,101 @@ final class AdminService {
   CompletableFuture<Bytes> execute(Bytes encoded, boolean isAdministrator) {
     AdminRequest request = Protobuf.decode(AdminRequest.parser(), encoded);
     if (!request.hasReport() && !isAdministrator) {
-      throw new IllegalStateException(server.name() + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
+      throw new IllegalStateException(
+          server.name()
+              + " doesn't allow administration by this client; see RaftServer.Builder.allowAdministration");
     }
     return switch (request.getRequestCase()) {
       case REPORT -> report(request.getReport());
       case BOOTSTRAP -> bootstrap();
-      case ADD_HOST -> change(request, (metadata, change) -> addHost(metadata, change, request.getAddHost()));
-      case REMOVE_HOST -> change(request, (metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
-      case SET_REPLICAS -> change(request, (metadata, change) -> setReplicas(change, request.getSetReplicas()));
-      case CREATE_GROUP -> change(request, (metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
-      case DELETE_GROUP -> change(request, (metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
-      case UNDELETE_GROUP -> change(request, (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
-      case DECLARE_LOST -> change(request, (metadata, change) -> declareLost(metadata, change, request.getDeclareLost().getNamesList()));
-      case RECOVER -> onReplica(request.getRecover(), replica -> replicas.recover(replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
-      case DISCARD -> onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
-      case REQUEST_NOT_SET -> throw new IllegalArgumentException("this host is too old for the request; upgrade it");
+      case ADD_HOST ->
+          change(request, (metadata, change) -> addHost(metadata, change, request.getAddHost()));
+      case REMOVE_HOST ->
+          change(
+              request, (metadata, change) -> removeHost(metadata, change, request.getRemoveHost()));
+      case SET_REPLICAS ->
+          change(request, (metadata, change) -> setReplicas(change, request.getSetReplicas()));
+      case CREATE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> createGroup(metadata, change, request.getCreateGroup()));
+      case DELETE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> deleteGroup(metadata, change, request.getDeleteGroup()));
+      case UNDELETE_GROUP ->
+          change(
+              request,
+              (metadata, change) -> undeleteGroup(metadata, change, request.getUndeleteGroup()));
+      case DECLARE_LOST ->
+          change(
+              request,
+              (metadata, change) ->
+                  declareLost(metadata, change, request.getDeclareLost().getNamesList()));
+      case RECOVER ->
+          onReplica(
+              request.getRecover(),
+              replica ->
+                  replicas.recover(
+                      replica.getGroup(), replica.getEpoch(), replica.getKnownEpoch()));
+      case DISCARD ->
+          onReplica(request.getDiscard(), replica -> replicas.discardMetadata(replica.getEpoch()));
+      case REQUEST_NOT_SET ->
+          throw new IllegalArgumentException("this host is too old for the request; upgrade it");
     };
   }
 
   private CompletableFuture<Bytes> report(boolean isComplete) {
     CompletableFuture<Boolean> tooLate = new CompletableFuture<>();
     timers.schedule(server.electionTimeouts(1), () -> tooLate.complete(false));
-    var reports = replicas.open.values().stream().filter(replica -> isComplete || replica.id().value() == Metadata.GROUP).map(replica -> replica.report(tooLate)).toList();
+    var reports =
+        replicas.open.values().stream()
+            .filter(replica -> isComplete || replica.id().value() == Metadata.GROUP)
+            .map(replica -> replica.report(tooLate))
+            .toList();
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> {
               HostIdentity identity = server.host().identity();
-              HostReport.Builder report = HostReport.newBuilder().setName(server.name()).setCluster(identity.cluster()).setDirectory(identity.directory()).setNanos(server.runtime().nanoTime()).setMetadata(server.metadata().state().toReport());
+              HostReport.Builder report =
+                  HostReport.newBuilder()
+                      .setName(server.name())
+                      .setCluster(identity.cluster())
+                      .setDirectory(identity.directory())
+                      .setNanos(server.runtime().nanoTime())
+                      .setMetadata(server.metadata().state().toReport());
               report.addAllConfiguredGroups(server.settings().machines.keySet());
-server.settings().wantedHosts.keySet().forEach(host -> report.addWantedHosts(host.value()));
-reports.forEach(replica -> report.addReplicas(replica.join()));
-              replicas.failures.forEach((group, failure) -> report.addReplicasBuilder().setGroup(group).setFailure(failure));
+              server
+                  .settings()
+                  .wantedHosts
+                  .keySet()
+                  .forEach(host -> report.addWantedHosts(host.value()));
+              reports.forEach(replica -> report.addReplicas(replica.join()));
+              replicas.failures.forEach(
+                  (group, failure) ->
+                      report.addReplicasBuilder().setGroup(group).setFailure(failure));
               return Protobuf.encode(report);
             });
   }
 
   private CompletableFuture<Bytes> bootstrap() {
     RaftServer.Builder settings = server.settings();
-    Set<NodeId> first = (settings.wantedHosts.isEmpty() ? settings.seeds : settings.wantedHosts).keySet();
+    Set<NodeId> first =
+        (settings.wantedHosts.isEmpty() ? settings.seeds : settings.wantedHosts).keySet();
     if (server.host().identity().cluster() != 0) {
       return CompletableFuture.completedFuture(Bytes.EMPTY);
     } else if (!first.contains(settings.self)) {
-      return CompletableFuture.completedFuture(Bytes.utf8("it isn't one of the first hosts " + first));
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("it isn't one of the first hosts " + first));
     }
-    CompletableFuture<Bytes> result = server.host().bootstrap(first).cluster().thenApply(cluster -> Bytes.EMPTY);
-    timers.schedule(server.electionTimeouts(2), () -> result.complete(Bytes.utf8("the bootstrap waits until all of " + first + " run and reach each other")));
+    CompletableFuture<Bytes> result =
+        server.host().bootstrap(first).cluster().thenApply(cluster -> Bytes.EMPTY);
+    timers.schedule(
+        server.electionTimeouts(2),
+        () ->
+            result.complete(
+                Bytes.utf8(
+                    "the bootstrap waits until all of " + first + " run and reach each other")));
     return result;
   }
 
@@ -112,21 +167,30 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
   private CompletableFuture<Bytes> change(AdminRequest request, Decision decision) {
     RaftNode<Boolean> node = replicas.metadataNode().orElse(null);
     if (node == null) {
-      return CompletableFuture.completedFuture(Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("it belongs to no cluster; see RaftAdmin.bootstrap"));
     }
     return node.readBarrier()
         .thenComposeAsync(
             index -> {
               Metadata metadata = server.metadata().state();
               if (metadata.version() == 0 || metadata.administered() > request.getVersion()) {
-                return CompletableFuture.completedFuture(metadata.version() == 0 ? "the cluster is starting" : "another request has come first");
+                return CompletableFuture.completedFuture(
+                    metadata.version() == 0
+                        ? "the cluster is starting"
+                        : "another request has come first");
               }
-              MetadataChange.Builder change = metadata.change().setAdministered(metadata.version() + 1);
+              MetadataChange.Builder change =
+                  metadata.change().setAdministered(metadata.version() + 1);
               String obstacle = decision.decide(metadata, change);
               return Metadata.isEmpty(change)
                   ? CompletableFuture.completedFuture(obstacle)
                   : node.propose(Protobuf.encode(change))
-                      .thenApply(outcome -> outcome instanceof Outcome.Committed<Boolean> done && done.result() ? "" : "the metadata group hasn't confirmed the change");
+                      .thenApply(
+                          outcome ->
+                              outcome instanceof Outcome.Committed<Boolean> done && done.result()
+                                  ? ""
+                                  : "the metadata group hasn't confirmed the change");
             },
             lane)
         .thenApply(Bytes::utf8);
@@ -137,8 +201,14 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     server.settings().transport().checkEndpoint(host.getEndpoint());
     HostRecord old = metadata.host(NodeId.of(host.getName()).value());
     for (HostRecord other : metadata.hosts().values()) {
-      if (other.getEndpoint().equals(host.getEndpoint()) && !other.getName().equals(host.getName()) && !other.getLeaving()) {
-        throw new IllegalArgumentException(other.getName() + " already has the endpoint " + host.getEndpoint() + ". Move or remove it first");
+      if (other.getEndpoint().equals(host.getEndpoint())
+          && !other.getName().equals(host.getName())
+          && !other.getLeaving()) {
+        throw new IllegalArgumentException(
+            other.getName()
+                + " already has the endpoint "
+                + host.getEndpoint()
+                + ". Move or remove it first");
       }
     }
     change.addHosts(old.toBuilder().setEndpoint(host.getEndpoint()).setLeaving(false));
@@ -154,14 +224,18 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     Metadata after = metadata.with(change.build(), 0);
     Placement placement = new Placement(after, host -> true);
     if (after.live().stream().anyMatch(group -> placement.repaired(group).contains(name))) {
-      throw new IllegalStateException("no host can take the replicas of " + name + ". Add one, and wait until it has joined, or lower the number of replicas");
+      throw new IllegalStateException(
+          "no host can take the replicas of "
+              + name
+              + ". Add one, and wait until it has joined, or lower the number of replicas");
     }
     return "";
   }
 
   private void requireFreeHosts() {
     if (!server.settings().wantedHosts.isEmpty()) {
-      throw new IllegalStateException("the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
+      throw new IllegalStateException(
+          "the configuration determines the hosts of this cluster; see RaftServer.Builder.hosts");
     }
   }
 
@@ -172,18 +246,21 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
 
   static int checkReplicas(int count) {
     if (count < 1 || count > REPLICAS_MAX) {
-      throw new IllegalArgumentException("the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
+      throw new IllegalArgumentException(
+          "the number of replicas must be 1 to " + REPLICAS_MAX + ", but is " + count);
     }
     return count;
   }
 
-  private String createGroup(Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
+  private String createGroup(
+      Metadata metadata, MetadataChange.Builder change, AdminRequest.Create request) {
     String name = Metadata.checkName(request.getName());
     boolean exists = metadata.named(name).anyMatch(group -> group.getState() == State.LIVE);
     if (metadata.groups().containsKey(request.getId()) || (exists && !request.hasRestoreMillis())) {
       return "";
     } else if (exists) {
-      throw new IllegalStateException("the group " + name + " exists. Delete it before you restore it");
+      throw new IllegalStateException(
+          "the group " + name + " exists. Delete it before you restore it");
     } else if (!server.settings().hasMachine(name)) {
       return "it has no state machine for " + name + "; see RaftServer.Builder.group";
     } else if (request.hasRestoreMillis()) {
@@ -192,12 +269,19 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
       archives.requireEmpty(name);
     }
     NewGroups groups = newGroups(metadata);
-    OptionalLong restoreMillis = request.hasRestoreMillis() ? OptionalLong.of(request.getRestoreMillis()) : OptionalLong.empty();
+    OptionalLong restoreMillis =
+        request.hasRestoreMillis()
+            ? OptionalLong.of(request.getRestoreMillis())
+            : OptionalLong.empty();
     boolean isEmptyLocks = name.equals(ReplicatedLocks.GROUP) && restoreMillis.isEmpty();
-    return groups.obstacle(name).or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty()).orElseGet(() -> {
-      groups.create(name, request.getId(), restoreMillis).ifPresent(change::addGroups);
-      return "too few hosts have joined";
-    });
+    return groups
+        .obstacle(name)
+        .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
+        .orElseGet(
+            () -> {
+              groups.create(name, request.getId(), restoreMillis).ifPresent(change::addGroups);
+              return "too few hosts have joined";
+            });
   }
 
   /** Returns the reason to wait while a process may trust a hold of deleted locks. An empty group would grant it again. */
@@ -215,7 +299,8 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
 
   private NewGroups newGroups(Metadata metadata) {
     NodeStatus status = replicas.metadataNode().orElseThrow().status();
-    return new NewGroups(metadata, Controller.epochOf(status), Controller.placement(metadata, status));
+    return new NewGroups(
+        metadata, Controller.epochOf(status), Controller.placement(metadata, status));
   }
 
   private String deleteGroup(Metadata metadata, MetadataChange.Builder change, long id) {
@@ -223,7 +308,10 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     if (id == Metadata.GROUP) {
       throw new IllegalArgumentException("the metadata group can't be deleted");
     } else if (group != null && group.getState() == State.LIVE) {
-      change.addGroups(group.toBuilder().setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis()));
+      change.addGroups(
+          group.toBuilder()
+              .setState(State.DELETED)
+              .setDeletedMillis(server.runtime().currentTimeMillis()));
     }
     return "";
   }
@@ -235,26 +323,39 @@ reports.forEach(replica -> report.addReplicas(replica.join()));
     } else if (group.getState() == State.LIVE) {
       return "";
     } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
-      throw new IllegalStateException("another group has the name " + group.getName() + ". Delete it first");
+      throw new IllegalStateException(
+          "another group has the name " + group.getName() + ". Delete it first");
     }
-    return newGroups(metadata).obstacle(group.getName()).orElseGet(() -> {
-      // A move may have been under way, so any host that still has a replica opens it.
-      GroupRecord live = group.toBuilder().setState(State.LIVE).addAllHolders(metadata.hosts().keySet()).build();
-      change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
-      return "";
-    });
+    return newGroups(metadata)
+        .obstacle(group.getName())
+        .orElseGet(
+            () -> {
+              // A move may have been under way, so any host that still has a replica opens it.
+              GroupRecord live =
+                  group.toBuilder()
+                      .setState(State.LIVE)
+                      .addAllHolders(metadata.hosts().keySet())
+                      .build();
+              change.addGroups(Placement.withPlaces(live, group.getPlacesList()));
+              return "";
+            });
   }
 
   /** A host that runs after all registers again. */
-  private static String declareLost(Metadata metadata, MetadataChange.Builder change, List<String> names) {
-    names.stream().filter(metadata.hosts()::containsKey).forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
+  private static String declareLost(
+      Metadata metadata, MetadataChange.Builder change, List<String> names) {
+    names.stream()
+        .filter(metadata.hosts()::containsKey)
+        .forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
     Controller.releaseDeletedGroups(metadata, names, change);
     return "";
   }
 
-  private CompletableFuture<Bytes> onReplica(AdminRequest.Replica replica, Consumer<AdminRequest.Replica> action) {
+  private CompletableFuture<Bytes> onReplica(
+      AdminRequest.Replica replica, Consumer<AdminRequest.Replica> action) {
     if (!replica.getHost().equals(server.name())) {
-      return CompletableFuture.completedFuture(Bytes.utf8("this host is " + server.name() + ", not " + replica.getHost()));
+      return CompletableFuture.completedFuture(
+          Bytes.utf8("this host is " + server.name() + ", not " + replica.getHost()));
     }
     return CompletableFuture.supplyAsync(
         () -> {

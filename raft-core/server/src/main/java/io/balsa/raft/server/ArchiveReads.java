@@ -66,13 +66,14 @@ final class ArchiveReads {
       throw new IOException("the object store still hasn't answered an earlier request");
     }
     CompletableFuture<T> result = new CompletableFuture<>();
-    pool.execute(() -> {
-      try {
-        result.complete(read.call());
-      } catch (Exception e) {
-        result.completeExceptionally(e);
-      }
-    });
+    pool.execute(
+        () -> {
+          try {
+            result.complete(read.call());
+          } catch (Exception e) {
+            result.completeExceptionally(e);
+          }
+        });
     try {
       if (runtime.await(CompletableFuture.anyOf(result, closed), timeout) && result.isDone()) {
         return result.join();
@@ -84,6 +85,9 @@ final class ArchiveReads {
     }
     overdueAt = runtime.nanoTime();
     overdue = result;
-    throw new IOException(closed.isDone() ? "the server is closing" : "the object store hasn't answered in " + timeout.toSeconds() + " s");
+    throw new IOException(
+        closed.isDone()
+            ? "the server is closing"
+            : "the object store hasn't answered in " + timeout.toSeconds() + " s");
   }
 }

@@ -1,31 +1,31 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.Archiver;
-import io.balsa.raft.model.Bytes;
-import java.util.concurrent.ConcurrentHashMap;
-import io.balsa.raft.model.GroupId;
-import java.util.HashMap;
-import java.io.IOException;
-import java.time.Instant;
 import io.balsa.raft.archive.LogPoint;
-import io.balsa.raft.spi.LogStore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.balsa.raft.model.Membership;
-import java.util.Optional;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.spi.SnapshotStore;
-import java.util.SortedMap;
-import io.balsa.raft.spi.StateMachine;
-import java.util.concurrent.TimeUnit;
-import io.balsa.raft.archive.TimelineReader;
-import java.util.TreeMap;
-import java.io.UncheckedIOException;
-
 import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.archive.TimelineReader;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Connects the groups of a server with their archives, if it has any. Methods block while they read an archive. */
 final class Archives {
@@ -51,11 +51,20 @@ final class Archives {
 
   /** Archives a replica while it leads, until it stops. */
   void startArchiver(String name, RaftNode<?> node) {
-    of(name).ifPresent(archive -> {
-      Archiver archiver = Archiver.start(node, archive, server.settings().archiverConfig, () -> GroupTags.timeline(node.status().membership()), () -> Bytes.EMPTY);
-      archivers.put(name, archiver);
-      var unused = node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
-    });
+    of(name)
+        .ifPresent(
+            archive -> {
+              Archiver archiver =
+                  Archiver.start(
+                      node,
+                      archive,
+                      server.settings().archiverConfig,
+                      () -> GroupTags.timeline(node.status().membership()),
+                      () -> Bytes.EMPTY);
+              archivers.put(name, archiver);
+              var unused =
+                  node.stopped().whenComplete((done, failure) -> archivers.remove(name, archiver));
+            });
   }
 
   /** Returns the archivers of the running replicas. Thread-safe. */
@@ -83,28 +92,59 @@ final class Archives {
   /** An empty group in place of an archived one would look like a loss of all data. */
   void requireEmpty(String name) {
     Optional<Archive> archive = of(name);
-    if (archive.isPresent() && !read(name, () -> archive.get().through(reads::limit).timelineIds()).isEmpty()) {
-      throw new IllegalStateException("the archive already contains " + name + ". Call RaftAdmin.restoreGroup, or use an empty archive");
+    if (archive.isPresent()
+        && !read(name, () -> archive.get().through(reads::limit).timelineIds()).isEmpty()) {
+      throw new IllegalStateException(
+          "the archive already contains "
+              + name
+              + ". Call RaftAdmin.restoreGroup, or use an empty archive");
     }
   }
 
   /** Returns the timeline that contains this moment. */
   TimelineReader reader(String name, long timeMillis) {
-    Archive archive = of(name).orElseThrow(() -> new IllegalStateException(server.name() + " has no archive; see RaftServer.Builder.archive"));
+    Archive archive =
+        of(name)
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        server.name() + " has no archive; see RaftServer.Builder.archive"));
     return read(name, () -> archive.through(reads::limit).readAt(timeMillis));
   }
 
   /** Fills the empty stores and state machine of a group's first voter. */
-  void restore(GroupRecord group, Membership first, StateMachine<?> machine, LogStore store, SnapshotStore snapshots) {
+  void restore(
+      GroupRecord group,
+      Membership first,
+      StateMachine<?> machine,
+      LogStore store,
+      SnapshotStore snapshots) {
     long millis = group.getRestoreMillis();
     TimelineReader reader = reader(group.getName(), millis);
     Timeline parent = read(group.getName(), reader::head).timeline();
     LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
-    GroupTag tag = GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
+    GroupTag tag =
+        GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();
     LogPoint restored =
-        read(group.getName(), () -> reader.restoreNode(machine, moment, group.getTimeline(), store, snapshots, GroupId.of(group.getId()),
-            index -> first.withData(GroupTags.data(GroupTags.branch(tag, group.getTimeline(), index)))));
-    log.info("{}: restored {} to entry {} of {}", server.name(), group.getName(), restored.index(), Instant.ofEpochMilli(restored.timeMillis()));
+        read(
+            group.getName(),
+            () ->
+                reader.restoreNode(
+                    machine,
+                    moment,
+                    group.getTimeline(),
+                    store,
+                    snapshots,
+                    GroupId.of(group.getId()),
+                    index ->
+                        first.withData(
+                            GroupTags.data(GroupTags.branch(tag, group.getTimeline(), index)))));
+    log.info(
+        "{}: restored {} to entry {} of {}",
+        server.name(),
+        group.getName(),
+        restored.index(),
+        Instant.ofEpochMilli(restored.timeMillis()));
   }
 
   private interface Read<T> {

@@ -1,6 +1,5 @@
 package io.balsa.raft.server;
 
-import java.util.function.BooleanSupplier;
 import io.balsa.raft.session.SessionException;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
@@ -8,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** The pending commands and queries of a client, with their deadlines, retries and memory. Thread-safe. */
@@ -76,7 +76,8 @@ final class Calls {
   /** See {@link RaftClient#requireMayBlock}. */
   static void requireMayBlock() {
     if (IS_COMPLETING.get()) {
-      throw new IllegalStateException("a continuation must not block, because its thread delivers the responses. Use an executor, as in thenApplyAsync. Nothing was changed");
+      throw new IllegalStateException(
+          "a continuation must not block, because its thread delivers the responses. Use an executor, as in thenApplyAsync. Nothing was changed");
     }
   }
 

@@ -28,7 +28,8 @@ import java.util.function.Function;
 
 /** Serves a host's groups and its administration to clients. Thread-safe; no method blocks. */
 final class ClientService implements ClientHandler {
-  private static final SessionLimits LIMITS = SessionLimits.DEFAULT.withCommandsMax(1024).withResultBytesMax(1 << 20);
+  private static final SessionLimits LIMITS =
+      SessionLimits.DEFAULT.withCommandsMax(1024).withResultBytesMax(1 << 20);
 
   private final ServerContext server;
   private final AdminService admin;
@@ -53,7 +54,14 @@ final class ClientService implements ClientHandler {
 
   /** Serves a replica until it stops. */
   void add(String name, RaftNode<SessionResult<Bytes>> node, LongPolls polls) {
-    Served served = new Served(node, new SessionGateway<>(node, limits(), command -> name.equals(ReplicatedLocks.GROUP) && LockMachine.isExpiry(command)), polls);
+    Served served =
+        new Served(
+            node,
+            new SessionGateway<>(
+                node,
+                limits(),
+                command -> name.equals(ReplicatedLocks.GROUP) && LockMachine.isExpiry(command)),
+            polls);
     groups.put(name, served);
     var unused =
         node.stopped()
@@ -78,9 +86,11 @@ final class ClientService implements ClientHandler {
     WireRequest wire = Protobuf.decode(WireRequest.parser(), encoded);
     long own = cluster();
     if (HostIdentity.areForeign(wire.getCluster(), own)) {
-      return CompletableFuture.completedFuture(new Response(Rank.ABSENT, own, Response.rejected(RejectReason.NOT_A_MEMBER)).encode());
+      return CompletableFuture.completedFuture(
+          new Response(Rank.ABSENT, own, Response.rejected(RejectReason.NOT_A_MEMBER)).encode());
     }
-    boolean isAdministrator = wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator.test(client);
+    boolean isAdministrator =
+        wire.getKind() == Kind.ADMINISTER && server.settings().isAdministrator.test(client);
     return execute(Request.of(wire), isAdministrator).thenApply(Response::encode);
   }
 
@@ -93,20 +103,32 @@ final class ClientService implements ClientHandler {
 
   private CompletableFuture<Outcome<Bytes>> dispatch(Request request, boolean isAdministrator) {
     return switch (request.kind()) {
-      case ADMINISTER -> admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
-      case LOCATE -> CompletableFuture.completedFuture(answer(Bytes.utf8(String.join("\n", server.metadata().state().endpoints()))));
-      case SESSION_LIMITS -> inGroup(request, served -> CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits()))));
+      case ADMINISTER ->
+          admin.execute(request.body(), isAdministrator).thenApply(ClientService::answer);
+      case LOCATE ->
+          CompletableFuture.completedFuture(
+              answer(Bytes.utf8(String.join("\n", server.metadata().state().endpoints()))));
+      case SESSION_LIMITS ->
+          inGroup(
+              request,
+              served ->
+                  CompletableFuture.completedFuture(answer(SessionCodec.encodeLimits(limits()))));
       case PROPOSE -> inGroup(request, served -> served.propose(request.body()));
       case LINEARIZABLE -> inGroup(request, served -> served.query(ReadMode.LINEARIZABLE, request));
       case LEASE -> inGroup(request, served -> served.query(ReadMode.LEASE, request));
       case LOCAL -> inGroup(request, served -> served.queryLocally(request));
-      case KIND_UNSPECIFIED, UNRECOGNIZED -> CompletableFuture.completedFuture(new Outcome.Refused<>("this host is too old for the request; upgrade it"));
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          CompletableFuture.completedFuture(
+              new Outcome.Refused<>("this host is too old for the request; upgrade it"));
     };
   }
 
-  private CompletableFuture<Outcome<Bytes>> inGroup(Request request, Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
+  private CompletableFuture<Outcome<Bytes>> inGroup(
+      Request request, Function<Served, CompletableFuture<Outcome<Bytes>>> action) {
     Served served = groups.get(request.group());
-    return served == null ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER)) : action.apply(served);
+    return served == null
+        ? CompletableFuture.completedFuture(Response.rejected(RejectReason.NOT_A_MEMBER))
+        : action.apply(served);
   }
 
   private static Outcome<Bytes> answer(Bytes body) {
@@ -119,12 +141,17 @@ final class ClientService implements ClientHandler {
     }
     return failure instanceof ReadFailedException read
         ? Response.rejected(read.reason())
-        : new Outcome.Refused<>(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+        : new Outcome.Refused<>(
+            Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
   }
 
-  private record Served(RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, LongPolls polls) {
+  private record Served(
+      RaftNode<SessionResult<Bytes>> node, SessionGateway<Bytes> gateway, LongPolls polls) {
     CompletableFuture<Outcome<Bytes>> propose(Bytes command) {
-      return gateway.propose(command).thenApply(outcome -> Response.map(outcome, result -> Optional.of(SessionCodec.encode(result))));
+      return gateway
+          .propose(command)
+          .thenApply(
+              outcome -> Response.map(outcome, result -> Optional.of(SessionCodec.encode(result))));
     }
 
     CompletableFuture<Outcome<Bytes>> queryLocally(Request request) {
@@ -138,19 +165,26 @@ final class ClientService implements ClientHandler {
       return node.query(mode, () -> polls.answer(request))
           .thenCompose(Function.identity())
           // A long poll is answered within a batch, whose index the status has only afterwards.
-          .thenCompose(result -> request.patience().isZero() ? CompletableFuture.completedFuture(result) : node.query(ReadMode.LOCAL, () -> result))
+          .thenCompose(
+              result ->
+                  request.patience().isZero()
+                      ? CompletableFuture.completedFuture(result)
+                      : node.query(ReadMode.LOCAL, () -> result))
           .thenApply(
               result -> {
                 NodeStatus status = node.status();
                 return result.size() > Request.BODY_BYTES_MAX
                     ? new Outcome.Refused<>("the result is larger than 16 MiB; query it in parts")
-                    : new Outcome.Committed<>(new EntryId(status.term(), status.appliedIndex()), result);
+                    : new Outcome.Committed<>(
+                        new EntryId(status.term(), status.appliedIndex()), result);
               });
     }
 
     Rank rank() {
       NodeStatus status = node.status();
-      if (node.stopped().isDone() || status.participation() != Participation.MEMBER || !status.membership().contains(status.self())) {
+      if (node.stopped().isDone()
+          || status.participation() != Participation.MEMBER
+          || !status.membership().contains(status.self())) {
         return Rank.ABSENT;
       } else if (status.leader().isEmpty()) {
         return Rank.LEADERLESS;

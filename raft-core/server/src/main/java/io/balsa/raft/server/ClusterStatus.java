@@ -1,10 +1,11 @@
 package io.balsa.raft.server;
-import java.util.ArrayList;
-import java.util.stream.Collectors;
+
 import io.balsa.raft.model.HostIdentity;
-import java.util.stream.IntStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -14,9 +15,11 @@ import java.util.stream.Stream;
  * @param replicas the wanted number of voters in each group
  * @param pending what keeps the cluster from being ready, in sentences for operators
  */
-public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<Group> groups, List<String> pending) {
+public record ClusterStatus(
+    long cluster, int replicas, List<Host> hosts, List<Group> groups, List<String> pending) {
   /** A host as the metadata records it, and whether it has answered. */
-  public record Host(String name, String endpoint, boolean answers, boolean isWitness, boolean isLeaving) {}
+  public record Host(
+      String name, String endpoint, boolean answers, boolean isWitness, boolean isLeaving) {}
 
   /**
    * A group, which may be deleted while its data is still kept.
@@ -24,7 +27,12 @@ public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<G
    * @param places the hosts of its wanted voters, beginning with the preferred leader
    * @param ready the hosts whose replicas have caught up
    */
-  public record Group(String name, List<String> places, List<String> ready, Optional<String> leader, boolean isDeleted) {}
+  public record Group(
+      String name,
+      List<String> places,
+      List<String> ready,
+      Optional<String> leader,
+      boolean isDeleted) {}
 
   /** Returns whether all hosts have joined, and all groups have caught up at their places. */
   public boolean isReady() {
@@ -35,25 +43,64 @@ public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<G
   public String toString() {
     List<List<String>> hostRows = new ArrayList<>(List.of(List.of("HOST", "ENDPOINT", "STATE")));
     for (Host host : hosts) {
-      String state = (host.answers ? "up" : "silent") + (host.isWitness ? ", witness" : "") + (host.isLeaving ? ", leaving" : "");
+      String state =
+          (host.answers ? "up" : "silent")
+              + (host.isWitness ? ", witness" : "")
+              + (host.isLeaving ? ", leaving" : "");
       hostRows.add(List.of(host.name, host.endpoint, state));
     }
-    List<List<String>> groupRows = new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY")));
+    List<List<String>> groupRows =
+        new ArrayList<>(List.of(List.of("GROUP", "LEADER", "PLACES", "READY")));
     for (Group group : groups) {
-      groupRows.add(List.of(group.name, group.isDeleted ? "(deleted)" : group.leader.orElse("-"), String.join(",", group.places), String.join(",", group.ready)));
+      groupRows.add(
+          List.of(
+              group.name,
+              group.isDeleted ? "(deleted)" : group.leader.orElse("-"),
+              String.join(",", group.places),
+              String.join(",", group.ready)));
     }
-    String summary = "cluster %s, %d replicas: %s".formatted(HostIdentity.format(cluster), replicas, isReady() ? "ready" : "not ready");
-    return String.join("\n\n", Stream.concat(Stream.of(summary), pending.stream()).collect(Collectors.joining("\n- ")), table(hostRows), table(groupRows));
+    String summary =
+        "cluster %s, %d replicas: %s"
+            .formatted(HostIdentity.format(cluster), replicas, isReady() ? "ready" : "not ready");
+    return String.join(
+        "\n\n",
+        Stream.concat(Stream.of(summary), pending.stream()).collect(Collectors.joining("\n- ")),
+        table(hostRows),
+        table(groupRows));
   }
 
   /** Returns one line of JSON, whose names are those of these records, and {@code isReady}. The id of the cluster is a string. */
   String toJson() {
-    Stream<String> hostObjects = hosts.stream().map(host ->
-        "{\"name\":%s,\"endpoint\":%s,\"answers\":%s,\"isWitness\":%s,\"isLeaving\":%s}".formatted(quote(host.name), quote(host.endpoint), host.answers, host.isWitness, host.isLeaving));
-    Stream<String> groupObjects = groups.stream().map(group ->
-        "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"isDeleted\":%s}".formatted(quote(group.name), quote(group.places), quote(group.ready), group.leader.map(ClusterStatus::quote).orElse("null"), group.isDeleted));
+    Stream<String> hostObjects =
+        hosts.stream()
+            .map(
+                host ->
+                    "{\"name\":%s,\"endpoint\":%s,\"answers\":%s,\"isWitness\":%s,\"isLeaving\":%s}"
+                        .formatted(
+                            quote(host.name),
+                            quote(host.endpoint),
+                            host.answers,
+                            host.isWitness,
+                            host.isLeaving));
+    Stream<String> groupObjects =
+        groups.stream()
+            .map(
+                group ->
+                    "{\"name\":%s,\"places\":%s,\"ready\":%s,\"leader\":%s,\"isDeleted\":%s}"
+                        .formatted(
+                            quote(group.name),
+                            quote(group.places),
+                            quote(group.ready),
+                            group.leader.map(ClusterStatus::quote).orElse("null"),
+                            group.isDeleted));
     return "{\"cluster\":%s,\"replicas\":%s,\"isReady\":%s,\"pending\":%s,\"hosts\":%s,\"groups\":%s}"
-        .formatted(quote(HostIdentity.format(cluster)), replicas, isReady(), quote(pending), hostObjects.toList(), groupObjects.toList());
+        .formatted(
+            quote(HostIdentity.format(cluster)),
+            replicas,
+            isReady(),
+            quote(pending),
+            hostObjects.toList(),
+            groupObjects.toList());
   }
 
   private static List<String> quote(List<String> texts) {
@@ -61,14 +108,29 @@ public record ClusterStatus(long cluster, int replicas, List<Host> hosts, List<G
   }
 
   private static String quote(String text) {
-    return text.chars().mapToObj(c -> c < ' ' || c > '~' || c == '"' || c == '\\' ? "\\u%04x".formatted(c) : Character.toString(c)).collect(Collectors.joining("", "\"", "\""));
+    return text.chars()
+        .mapToObj(
+            c ->
+                c < ' ' || c > '~' || c == '"' || c == '\\'
+                    ? "\\u%04x".formatted(c)
+                    : Character.toString(c))
+        .collect(Collectors.joining("", "\"", "\""));
   }
 
   private static String table(List<List<String>> rows) {
     String format =
         IntStream.range(0, rows.get(0).size())
-            .mapToObj(column -> "%-" + rows.stream().mapToInt(row -> row.get(column).length()).max().orElseThrow() + "s")
+            .mapToObj(
+                column ->
+                    "%-"
+                        + rows.stream()
+                            .mapToInt(row -> row.get(column).length())
+                            .max()
+                            .orElseThrow()
+                        + "s")
             .collect(Collectors.joining("  "));
-    return rows.stream().map(row -> format.formatted(row.toArray()).stripTrailing()).collect(Collectors.joining("\n"));
+    return rows.stream()
+        .map(row -> format.formatted(row.toArray()).stripTrailing())
+        .collect(Collectors.joining("\n"));
   }
 }

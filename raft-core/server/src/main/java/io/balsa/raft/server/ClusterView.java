@@ -26,7 +26,10 @@ import java.util.stream.Collectors;
  * @param endpoints the endpoint at which each of them has answered
  * @param problems why other endpoints haven't contributed
  */
-record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> endpoints, SortedMap<String, String> problems) {
+record ClusterView(
+    SortedMap<String, HostReport> reports,
+    Map<String, String> endpoints,
+    SortedMap<String, String> problems) {
   /** A host's report about one replica. */
   record Copy(HostReport source, ReplicaReport report) {
     String host() {
@@ -36,7 +39,8 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     /** Returns whether this is the directory with which the host votes in these members, or may do so. */
     boolean isVoterIn(Membership members) {
       NodeId id = NodeId.of(host());
-      return members.isVoter(id) && members.directories().getOrDefault(id, source.getDirectory()) == source.getDirectory();
+      return members.isVoter(id)
+          && members.directories().getOrDefault(id, source.getDirectory()) == source.getDirectory();
     }
 
     String timeline() {
@@ -59,14 +63,19 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
   /** Returns the newest copy of the metadata. */
   Metadata metadata() {
     return copies(Metadata.GROUP).stream()
-        .max(Comparator.comparing((Copy copy) -> copy.report().getReady()).thenComparing(copy -> copy.report().getEpoch()).thenComparing(copy -> copy.source().getMetadata().getVersion()))
+        .max(
+            Comparator.comparing((Copy copy) -> copy.report().getReady())
+                .thenComparing(copy -> copy.report().getEpoch())
+                .thenComparing(copy -> copy.source().getMetadata().getVersion()))
         .map(copy -> Metadata.of(copy.source().getMetadata()))
         .orElse(Metadata.EMPTY);
   }
 
   /** Returns the endpoints of the hosts whose metadata a linearizable read has confirmed. */
   List<String> current() {
-    return ready(Metadata.GROUP).stream().map(copy -> Objects.requireNonNull(endpoints.get(copy.host()))).toList();
+    return ready(Metadata.GROUP).stream()
+        .map(copy -> Objects.requireNonNull(endpoints.get(copy.host())))
+        .toList();
   }
 
   List<Copy> ready(long group) {
@@ -78,13 +87,24 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     List<Copy> ready = ready(Metadata.GROUP);
     return copies(Metadata.GROUP).stream()
         .filter(copy -> copy.hasData() && copy.report().getLeader().isEmpty())
-        .filter(copy -> !ready.isEmpty() && ready.stream().allMatch(other -> other.report().getEpoch() >= copy.report().getEpoch() && !other.timeline().equals(copy.timeline())))
+        .filter(
+            copy ->
+                !ready.isEmpty()
+                    && ready.stream()
+                        .allMatch(
+                            other ->
+                                other.report().getEpoch() >= copy.report().getEpoch()
+                                    && !other.timeline().equals(copy.timeline())))
         .toList();
   }
 
   List<Copy> copies(long group) {
     return reports.values().stream()
-        .flatMap(host -> host.getReplicasList().stream().filter(replica -> replica.getGroup() == group).map(replica -> new Copy(host, replica)))
+        .flatMap(
+            host ->
+                host.getReplicasList().stream()
+                    .filter(replica -> replica.getGroup() == group)
+                    .map(replica -> new Copy(host, replica)))
         .toList();
   }
 
@@ -92,25 +112,56 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     Metadata metadata = metadata();
     List<String> pending = new ArrayList<>();
     if (metadata.version() == 0) {
-      pending.add(reports.isEmpty() ? "no host of a cluster answers: " + problems : "the cluster is starting");
+      pending.add(
+          reports.isEmpty()
+              ? "no host of a cluster answers: " + problems
+              : "the cluster is starting");
     }
-    Collection<List<String>> sides = ready(Metadata.GROUP).stream().collect(Collectors.groupingBy(Copy::timeline, LinkedHashMap::new, Collectors.mapping(Copy::host, Collectors.toList()))).values();
+    Collection<List<String>> sides =
+        ready(Metadata.GROUP).stream()
+            .collect(
+                Collectors.groupingBy(
+                    Copy::timeline,
+                    LinkedHashMap::new,
+                    Collectors.mapping(Copy::host, Collectors.toList())))
+            .values();
     if (sides.size() > 1) {
-      pending.add(sides.stream().map(List::toString).collect(Collectors.joining(" and ")) + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
+      pending.add(
+          sides.stream().map(List::toString).collect(Collectors.joining(" and "))
+              + " follow different recoveries. Keep one side, and start the other hosts with empty directories");
     }
-    List<ClusterStatus.Host> hosts = metadata.hosts().values().stream().map(host -> status(metadata, host, pending)).toList();
+    List<ClusterStatus.Host> hosts =
+        metadata.hosts().values().stream().map(host -> status(metadata, host, pending)).toList();
     List<ClusterStatus.Group> groups =
-        metadata.groups().values().stream().filter(group -> group.getState() != State.PURGED).sorted(Comparator.comparing(GroupRecord::getName)).map(group -> status(metadata, group, pending)).toList();
+        metadata.groups().values().stream()
+            .filter(group -> group.getState() != State.PURGED)
+            .sorted(Comparator.comparing(GroupRecord::getName))
+            .map(group -> status(metadata, group, pending))
+            .toList();
     // The leader of the metadata group is about to make these changes.
     Placement placement = new Placement(metadata, host -> true);
-    if (pending.isEmpty() && (metadata.live().stream().anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList())) || placement.nextBalancingStep().isPresent())) {
+    if (pending.isEmpty()
+        && (metadata.live().stream()
+                .anyMatch(group -> !placement.repaired(group).equals(group.getPlacesList()))
+            || placement.nextBalancingStep().isPresent())) {
       pending.add("the groups aren't spread evenly yet");
     }
-    // What only some hosts ask for isn't pending, so that a rolling update can wait for readiness between its restarts.
-    List<HostReport> staying = reports.values().stream().filter(host -> !metadata.host(host.getName()).getLeaving()).toList();
-    Controller.common(staying.stream().filter(host -> !metadata.host(host.getName()).getWitness()).map(HostReport::getConfiguredGroupsList)).stream()
+    // What only some hosts ask for isn't pending, so that a rolling update can wait for readiness
+    // between its restarts.
+    List<HostReport> staying =
+        reports.values().stream()
+            .filter(host -> !metadata.host(host.getName()).getLeaving())
+            .toList();
+    Controller.common(
+            staying.stream()
+                .filter(host -> !metadata.host(host.getName()).getWitness())
+                .map(HostReport::getConfiguredGroupsList))
+        .stream()
         .filter(name -> metadata.version() > 0 && metadata.named(name).findAny().isEmpty())
-        .forEach(name -> pending.add("the group " + name + " doesn't exist yet; if it is archived, restore it"));
+        .forEach(
+            name ->
+                pending.add(
+                    "the group " + name + " doesn't exist yet; if it is archived, restore it"));
     Controller.common(staying.stream().map(HostReport::getWantedHostsList)).stream()
         .filter(name -> metadata.version() > 0 && metadata.host(name).getLeaving())
         .forEach(name -> pending.add(name + " isn't a host yet"));
@@ -121,29 +172,61 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
   private ClusterStatus.Host status(Metadata metadata, HostRecord host, List<String> pending) {
     HostReport report = reports.get(host.getName());
     if (host.getLeaving()) {
-      boolean isNeeded = metadata.live().stream().anyMatch(group -> group.getPlacesList().contains(host.getName()));
-      pending.add(host.getName() + " is leaving" + (isNeeded ? ", but no host can take its replicas. Add one, or lower the number of replicas" : ""));
+      boolean isNeeded =
+          metadata.live().stream()
+              .anyMatch(group -> group.getPlacesList().contains(host.getName()));
+      pending.add(
+          host.getName()
+              + " is leaving"
+              + (isNeeded
+                  ? ", but no host can take its replicas. Add one, or lower the number of replicas"
+                  : ""));
     }
     if (report == null) {
-      pending.add(host.getName() + " at " + host.getEndpoint() + ": " + problems.getOrDefault(host.getEndpoint(), "another host answers there"));
+      pending.add(
+          host.getName()
+              + " at "
+              + host.getEndpoint()
+              + ": "
+              + problems.getOrDefault(host.getEndpoint(), "another host answers there"));
     } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
       pending.add(host.getName() + " has missed a recovery; call recover again");
-    } else if (!current().isEmpty() && (report.getDirectory() != host.getDirectory() || !current().contains(endpoints.get(host.getName())))) {
-      pending.add(host.getName() + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
+    } else if (!current().isEmpty()
+        && (report.getDirectory() != host.getDirectory()
+            || !current().contains(endpoints.get(host.getName())))) {
+      pending.add(
+          host.getName()
+              + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
     }
-    return new ClusterStatus.Host(host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
+    return new ClusterStatus.Host(
+        host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
   }
 
   private ClusterStatus.Group status(Metadata metadata, GroupRecord group, List<String> pending) {
     List<Copy> copies = copies(group.getId());
-    List<String> ready = copies.stream().filter(copy -> copy.report().getReady()).map(Copy::host).toList();
-    Optional<Copy> leader = copies.stream().filter(copy -> copy.report().getReady() && copy.report().getLeader().equals(copy.host())).findAny();
+    List<String> ready =
+        copies.stream().filter(copy -> copy.report().getReady()).map(Copy::host).toList();
+    Optional<Copy> leader =
+        copies.stream()
+            .filter(
+                copy -> copy.report().getReady() && copy.report().getLeader().equals(copy.host()))
+            .findAny();
     boolean isDeleted = group.getState() == State.DELETED;
-    copies.stream().filter(copy -> !isDeleted && !copy.report().getFailure().isEmpty())
-        .forEach(copy -> pending.add("the replica of %s on %s has stopped: %s".formatted(group.getName(), copy.host(), copy.report().getFailure())));
-    copies.stream().map(copy -> copy.report().getLeader()).distinct()
+    copies.stream()
+        .filter(copy -> !isDeleted && !copy.report().getFailure().isEmpty())
+        .forEach(
+            copy ->
+                pending.add(
+                    "the replica of %s on %s has stopped: %s"
+                        .formatted(group.getName(), copy.host(), copy.report().getFailure())));
+    copies.stream()
+        .map(copy -> copy.report().getLeader())
+        .distinct()
         .filter(host -> !host.isEmpty() && !metadata.hosts().containsKey(host))
-        .forEach(host -> pending.add("%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
+        .forEach(
+            host ->
+                pending.add(
+                    "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
     if (isDeleted && group.getHoldersCount() > 0) {
       pending.add(group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
     } else if (!isDeleted && leader.isEmpty()) {
@@ -153,11 +236,18 @@ record ClusterView(SortedMap<String, HostReport> reports, Map<String, String> en
     } else if (!isDeleted) {
       Membership members = leader.get().membership();
       List<String> behind = new ArrayList<>(group.getPlacesList());
-      copies.stream().filter(copy -> copy.report().getReady() && copy.isVoterIn(members) && members.directories().containsKey(NodeId.of(copy.host()))).forEach(copy -> behind.remove(copy.host()));
+      copies.stream()
+          .filter(
+              copy ->
+                  copy.report().getReady()
+                      && copy.isVoterIn(members)
+                      && members.directories().containsKey(NodeId.of(copy.host())))
+          .forEach(copy -> behind.remove(copy.host()));
       if (!behind.isEmpty()) {
         pending.add(behind + " haven't caught up with " + group.getName());
       }
     }
-    return new ClusterStatus.Group(group.getName(), group.getPlacesList(), ready, leader.map(Copy::host), isDeleted);
+    return new ClusterStatus.Group(
+        group.getName(), group.getPlacesList(), ready, leader.map(Copy::host), isDeleted);
   }
 }

@@ -1,28 +1,28 @@
 package io.balsa.raft.server;
-import java.util.TreeMap;
-import java.util.stream.Stream;
-import java.util.TreeSet;
-import java.util.SortedSet;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
+import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import io.balsa.raft.model.EntryId;
 import java.util.HashMap;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
-import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The work of the metadata group's leader: records the first hosts and the configured groups, decides the places of all groups,
@@ -54,7 +54,8 @@ final class Controller {
             () -> recordFirstHosts(metadata, leader, change),
             () -> followWantedHosts(metadata, change),
             () -> repairPlaces(metadata, placement, change),
-            () -> createGroups(metadata, new NewGroups(metadata, epochOf(leader), placement), change),
+            () ->
+                createGroups(metadata, new NewGroups(metadata, epochOf(leader), placement), change),
             () -> removeDrainedHosts(metadata, change),
             () -> purgeGroups(metadata, change),
             () -> balance(metadata, placement, change));
@@ -70,17 +71,30 @@ final class Controller {
 
   /** A host is responsive if it has stored the metadata up to the last few entries. Only the leader knows. */
   static Placement placement(Metadata metadata, NodeStatus status) {
-    return new Placement(metadata, host -> status.matchIndex().getOrDefault(NodeId.of(host), Long.MAX_VALUE) >= status.commitIndex() - 1);
+    return new Placement(
+        metadata,
+        host ->
+            status.matchIndex().getOrDefault(NodeId.of(host), Long.MAX_VALUE)
+                >= status.commitIndex() - 1);
   }
 
-  private void recordFirstHosts(Metadata metadata, NodeStatus leader, MetadataChange.Builder change) {
+  private void recordFirstHosts(
+      Metadata metadata, NodeStatus leader, MetadataChange.Builder change) {
     if (metadata.version() > 0) {
       return;
     }
     List<String> voters = leader.membership().voters().stream().map(NodeId::value).toList();
-    leader.membership().endpoints().forEach((id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));
-    change.setReplicas(server.settings().replicas)
-        .addGroups(Placement.withPlaces(GroupRecord.newBuilder().setId(Metadata.GROUP).setName(Metadata.NAME).build(), voters));
+    leader
+        .membership()
+        .endpoints()
+        .forEach(
+            (id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));
+    change
+        .setReplicas(server.settings().replicas)
+        .addGroups(
+            Placement.withPlaces(
+                GroupRecord.newBuilder().setId(Metadata.GROUP).setName(Metadata.NAME).build(),
+                voters));
   }
 
   private void followWantedHosts(Metadata metadata, MetadataChange.Builder change) {
@@ -93,13 +107,16 @@ final class Controller {
           }
         });
     for (HostRecord host : metadata.hosts().values()) {
-      if (!wanted.isEmpty() && !host.getLeaving() && !wanted.containsKey(NodeId.of(host.getName()))) {
+      if (!wanted.isEmpty()
+          && !host.getLeaving()
+          && !wanted.containsKey(NodeId.of(host.getName()))) {
         change.addHosts(host.toBuilder().setLeaving(true));
       }
     }
   }
 
-  private static void repairPlaces(Metadata metadata, Placement placement, MetadataChange.Builder change) {
+  private static void repairPlaces(
+      Metadata metadata, Placement placement, MetadataChange.Builder change) {
     for (GroupRecord group : metadata.live()) {
       List<String> places = placement.repaired(group);
       if (!places.equals(group.getPlacesList())) {
@@ -109,35 +126,61 @@ final class Controller {
   }
 
   private void createGroups(Metadata metadata, NewGroups groups, MetadataChange.Builder change) {
-    Set<String> recorded = metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
-    // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so stop the update.
-    List<HostRecord> hosts = metadata.hosts().values().stream().filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness()).toList();
+    Set<String> recorded =
+        metadata.groups().values().stream().map(GroupRecord::getName).collect(Collectors.toSet());
+    // In a rolling update, a group on hosts that can't run it would make all hosts unready, and so
+    // stop the update.
+    List<HostRecord> hosts =
+        metadata.hosts().values().stream()
+            .filter(host -> host.getDirectory() != 0 && !host.getLeaving() && !host.getWitness())
+            .toList();
     Map<String, List<String>> undeclared = new TreeMap<>();
-    for (String name : hosts.stream().flatMap(host -> host.getDeclaredGroupsList().stream()).filter(declared -> !recorded.contains(declared)).distinct().sorted().toList()) {
-      List<String> lacking = hosts.stream().filter(host -> !host.getDeclaredGroupsList().contains(name)).map(HostRecord::getName).toList();
+    for (String name :
+        hosts.stream()
+            .flatMap(host -> host.getDeclaredGroupsList().stream())
+            .filter(declared -> !recorded.contains(declared))
+            .distinct()
+            .sorted()
+            .toList()) {
+      List<String> lacking =
+          hosts.stream()
+              .filter(host -> !host.getDeclaredGroupsList().contains(name))
+              .map(HostRecord::getName)
+              .toList();
       if (!lacking.isEmpty()) {
         undeclared.put(name, lacking);
-      } else if ( groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
-        groups.create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty()).ifPresent(change::addGroups);
+      } else if (groups.obstacle(name).isEmpty() && archives.allowsNewGroup(name)) {
+        groups
+            .create(name, ServerContext.newGroupId(server.runtime()), OptionalLong.empty())
+            .ifPresent(change::addGroups);
       }
     }
     if (!undeclared.isEmpty() && !undeclared.equals(lastUndeclared)) {
-      log.warn("{}: not creating these groups until the listed hosts declare them, too: {}", server.name(), undeclared);
+      log.warn(
+          "{}: not creating these groups until the listed hosts declare them, too: {}",
+          server.name(),
+          undeclared);
     }
     lastUndeclared = undeclared;
   }
 
   /** Returns the names that all lists contain; none if there is no list. */
   static SortedSet<String> common(Stream<List<String>> lists) {
-    return lists.map(TreeSet::new).reduce((all, next) -> {
-      all.retainAll(next);
-      return all;
-    }).orElseGet(TreeSet::new);
+    return lists
+        .map(TreeSet::new)
+        .reduce(
+            (all, next) -> {
+              all.retainAll(next);
+              return all;
+            })
+        .orElseGet(TreeSet::new);
   }
 
   private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
     for (HostRecord host : metadata.hosts().values()) {
-      if (host.getLeaving() && metadata.live().stream().noneMatch(group -> group.getHoldersList().contains(host.getName()))) {
+      if (host.getLeaving()
+          && metadata.live().stream()
+              .noneMatch(group -> group.getHoldersList().contains(host.getName()))) {
         change.addRemovedHosts(host.getName());
       }
     }
@@ -145,7 +188,8 @@ final class Controller {
   }
 
   /** Records that these hosts run no replicas of deleted groups. */
-  static void releaseDeletedGroups(Metadata metadata, Collection<String> hosts, MetadataChange.Builder change) {
+  static void releaseDeletedGroups(
+      Metadata metadata, Collection<String> hosts, MetadataChange.Builder change) {
     for (GroupRecord group : metadata.groups().values()) {
       List<String> holders = new ArrayList<>(group.getHoldersList());
       if (group.getState() != State.LIVE && holders.removeAll(hosts)) {
@@ -155,13 +199,20 @@ final class Controller {
   }
 
   private void purgeGroups(Metadata metadata, MetadataChange.Builder change) {
-    List<GroupRecord> deleted = metadata.groups().values().stream().filter(group -> group.getState() == State.DELETED).toList();
-    deletionSeenAt.keySet().retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
+    List<GroupRecord> deleted =
+        metadata.groups().values().stream()
+            .filter(group -> group.getState() == State.DELETED)
+            .toList();
+    deletionSeenAt
+        .keySet()
+        .retainAll(deleted.stream().map(GroupRecord::getId).collect(Collectors.toSet()));
     long now = server.runtime().nanoTime();
     Duration retention = server.settings().retention;
     for (GroupRecord group : deleted) {
       long seenFor = now - deletionSeenAt.computeIfAbsent(group.getId(), id -> now);
-      if (seenFor >= retention.toNanos() / 24 && server.runtime().currentTimeMillis() - group.getDeletedMillis() >= retention.toMillis()) {
+      if (seenFor >= retention.toNanos() / 24
+          && server.runtime().currentTimeMillis() - group.getDeletedMillis()
+              >= retention.toMillis()) {
         log.info("{}: deleting the data of the group {} for good", server.name(), group.getName());
         change.addGroups(group.toBuilder().setState(State.PURGED).clearFirstMembership());
       }
@@ -169,7 +220,8 @@ final class Controller {
   }
 
   /** Moves one replica at a time, and only while all groups are at their places. */
-  private static void balance(Metadata metadata, Placement placement, MetadataChange.Builder change) {
+  private static void balance(
+      Metadata metadata, Placement placement, MetadataChange.Builder change) {
     if (metadata.live().stream().allMatch(Metadata::isSettled)) {
       placement.nextBalancingStep().ifPresent(change::addGroups);
     }

@@ -1,22 +1,22 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.MembershipChange;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.MembershipChange;
-import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.stream.Stream;
 import java.util.TreeMap;
 import java.util.TreeSet;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import java.util.stream.Stream;
 
 /**
  * The work of a group's leader: changes the membership towards the recorded places, and reports the result. New places are
@@ -32,15 +32,25 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
       return Optional.empty();
     }
     SortedSet<NodeId> places = ids(group.getPlacesList());
-    SortedSet<NodeId> voters = isPrepared() && now.voters().containsAll(places) && isMajorityUpToDate(places) ? places : now.voters();
+    SortedSet<NodeId> voters =
+        isPrepared() && now.voters().containsAll(places) && isMajorityUpToDate(places)
+            ? places
+            : now.voters();
     SortedSet<NodeId> promotable = without(places, voters);
-    SortedSet<NodeId> learners = group.getId() == Metadata.GROUP ? without(ids(metadata.hosts().keySet()), voters) : promotable;
-    return isPrepared() && voters.equals(now.voters()) && learners.equals(now.learners()) && promotable.equals(now.promotable())
+    SortedSet<NodeId> learners =
+        group.getId() == Metadata.GROUP
+            ? without(ids(metadata.hosts().keySet()), voters)
+            : promotable;
+    return isPrepared()
+            && voters.equals(now.voters())
+            && learners.equals(now.learners())
+            && promotable.equals(now.promotable())
         ? Optional.empty()
         : Optional.of(changeTo(voters, learners, promotable));
   }
 
-  private MembershipChange changeTo(SortedSet<NodeId> voters, SortedSet<NodeId> learners, SortedSet<NodeId> promotable) {
+  private MembershipChange changeTo(
+      SortedSet<NodeId> voters, SortedSet<NodeId> learners, SortedSet<NodeId> promotable) {
     Map<NodeId, String> endpoints = new TreeMap<>();
     Map<NodeId, Integer> priorities = new TreeMap<>();
     List<NodeId> witnesses = new ArrayList<>();
@@ -54,7 +64,8 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
         witnesses.add(member);
       }
     }
-    return new MembershipChange(Optional.of(leader.membershipId()), voters, learners, promotable, true)
+    return new MembershipChange(
+            Optional.of(leader.membershipId()), voters, learners, promotable, true)
         .withEndpoints(endpoints)
         .withPriorities(priorities)
         .withWitnesses(witnesses)
@@ -66,21 +77,32 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
     if (!isCommitted()) {
       return group;
     } else if (Controller.epochOf(leader) > group.getEpoch()) {
-      return Placement.withPlaces(group, group.getPlacesList()).toBuilder().setEpoch(Controller.epochOf(leader)).setTimeline(tag().getTimeline()).build();
+      return Placement.withPlaces(group, group.getPlacesList()).toBuilder()
+          .setEpoch(Controller.epochOf(leader))
+          .setTimeline(tag().getTimeline())
+          .build();
     } else if (!countsAsHistory()) {
       return group;
     } else if (isAhead()) {
       return adopt(group, leader.membership());
     }
-    boolean hasArrived = isPrepared() && leader.membership().voters().equals(ids(group.getPlacesList())) && nextChange().isEmpty();
+    boolean hasArrived =
+        isPrepared()
+            && leader.membership().voters().equals(ids(group.getPlacesList()))
+            && nextChange().isEmpty();
     return hasArrived
-        ? group.toBuilder().setSettled(group.getGeneration()).clearHolders().addAllHolders(new TreeSet<>(group.getPlacesList())).build()
+        ? group.toBuilder()
+            .setSettled(group.getGeneration())
+            .clearHolders()
+            .addAllHolders(new TreeSet<>(group.getPlacesList()))
+            .build()
         : group;
   }
 
   /** Returns the record of a group whose members are newer than the metadata, because a recovery has lost changes. */
   static GroupRecord adopt(GroupRecord group, Membership members) {
-    GroupRecord current = group.toBuilder().setGeneration(GroupTags.of(members).getGeneration()).build();
+    GroupRecord current =
+        group.toBuilder().setGeneration(GroupTags.of(members).getGeneration()).build();
     return Placement.withPlaces(current, members.voters().stream().map(NodeId::value).toList());
   }
 
@@ -98,7 +120,8 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
 
   /** Returns false for a leader that a recovery has replaced, and for a recovery that isn't recorded yet. */
   private boolean countsAsHistory() {
-    return Controller.epochOf(leader) == group.getEpoch() && tag().getTimeline().equals(group.getTimeline());
+    return Controller.epochOf(leader) == group.getEpoch()
+        && tag().getTimeline().equals(group.getTimeline());
   }
 
   /** Returns whether the membership has this generation, and the current endpoints. */
@@ -106,12 +129,23 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
     return tag().getGeneration() == group.getGeneration()
         && leader.membership().members().stream()
             .filter(member -> metadata.hosts().containsKey(member.value()))
-            .allMatch(member -> metadata.host(member.value()).getEndpoint().equals(leader.membership().endpoints().get(member)));
+            .allMatch(
+                member ->
+                    metadata
+                        .host(member.value())
+                        .getEndpoint()
+                        .equals(leader.membership().endpoints().get(member)));
   }
 
   /** A change to voters without a running majority would block the group. */
   private boolean isMajorityUpToDate(Set<NodeId> voters) {
-    long upToDate = voters.stream().filter(voter -> leader.matchIndex().getOrDefault(voter, Long.MAX_VALUE) >= leader.membershipId().index()).count();
+    long upToDate =
+        voters.stream()
+            .filter(
+                voter ->
+                    leader.matchIndex().getOrDefault(voter, Long.MAX_VALUE)
+                        >= leader.membershipId().index())
+            .count();
     return 2 * upToDate > voters.size();
   }
 

@@ -1,11 +1,11 @@
 package io.balsa.raft.server;
-import io.balsa.raft.model.Bytes;
-import io.balsa.raft.model.Membership;
-import java.util.Optional;
-import java.util.TreeMap;
 
 import io.balsa.raft.archive.Timeline;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /** Converts the {@link GroupTag} in a group's membership. */
 final class GroupTags {
@@ -25,11 +25,16 @@ final class GroupTags {
     Optional<String> parent = Optional.of(tag.getParent()).filter(id -> !id.isEmpty());
     return tag.getTimeline().isEmpty()
         ? Optional.empty()
-        : Optional.of(new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()));
+        : Optional.of(
+            new Timeline(tag.getTimeline(), tag.getHistory(), parent, tag.getBranchIndex()));
   }
 
   /** Returns the tag of a group that continues another timeline after the entry {@code index}. */
   static GroupTag branch(GroupTag parent, String timeline, long index) {
-    return parent.toBuilder().setTimeline(timeline).setParent(parent.getTimeline()).setBranchIndex(index).build();
+    return parent.toBuilder()
+        .setTimeline(timeline)
+        .setParent(parent.getTimeline())
+        .setBranchIndex(index)
+        .build();
   }
 }

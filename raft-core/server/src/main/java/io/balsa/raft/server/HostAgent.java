@@ -120,7 +120,9 @@ final class HostAgent {
   private void requireRecordedKind(HostRecord record) {
     if (record.hasWitness() && record.getWitness() != server.settings().isWitness) {
       throw new InvalidConfigException(
-          "a host can't become or stop being a witness. Start " + server.name() + " as before, or remove it and add it with an empty directory");
+          "a host can't become or stop being a witness. Start "
+              + server.name()
+              + " as before, or remove it and add it with an empty directory");
     }
   }
 
@@ -133,7 +135,8 @@ final class HostAgent {
   /** Opens, stops or deletes this host's replica of a group. */
   private void follow(GroupRecord group) {
     long id = group.getId();
-    boolean isStored = replicas.files.running.containsKey(id) || replicas.files.deleted.containsKey(id);
+    boolean isStored =
+        replicas.files.running.containsKey(id) || replicas.files.deleted.containsKey(id);
     Replica replica = replicas.open.get(id);
     if (group.getState() == State.DELETED && isStored) {
       replicas.close(id);
@@ -142,7 +145,10 @@ final class HostAgent {
       replicas.delete(id);
     } else if (group.getState() == State.LIVE) {
       if (replica != null && replica.isSupersededBy(group)) {
-        log.warn("{}: replacing its replica of {}, because the group was recovered without it", server.name(), group.getName());
+        log.warn(
+            "{}: replacing its replica of {}, because the group was recovered without it",
+            server.name(),
+            group.getName());
         replicas.setAside(id);
       }
       if (group.getHoldersList().contains(server.name())) {
@@ -154,7 +160,8 @@ final class HostAgent {
   }
 
   /** Takes the next step of a move, if this host leads the group. */
-  private void lead(Metadata metadata, GroupRecord group, Replica replica, MetadataChange.Builder change) {
+  private void lead(
+      Metadata metadata, GroupRecord group, Replica replica, MetadataChange.Builder change) {
     NodeStatus status = replica.status();
     if (!status.isLeader()) {
       return;
@@ -164,7 +171,16 @@ final class HostAgent {
     if (!report.equals(group)) {
       change.addGroups(report);
     } else if (!moves.containsKey(group.getId())) {
-      move.nextChange().ifPresent(next -> moves.put(group.getId(), replica.node().orElseThrow().changeMembership(next).thenAccept(this::wakeIfCommitted)));
+      move.nextChange()
+          .ifPresent(
+              next ->
+                  moves.put(
+                      group.getId(),
+                      replica
+                          .node()
+                          .orElseThrow()
+                          .changeMembership(next)
+                          .thenAccept(this::wakeIfCommitted)));
     }
   }
 
@@ -175,7 +191,14 @@ final class HostAgent {
       return;
     }
     boolean isWitness = server.settings().isWitness;
-    HostRecord own = old.toBuilder().setDirectory(server.host().identity().directory()).setEpoch(Controller.epochOf(status)).setWitness(isWitness).clearDeclaredGroups().addAllDeclaredGroups(server.settings().machines.keySet()).build();
+    HostRecord own =
+        old.toBuilder()
+            .setDirectory(server.host().identity().directory())
+            .setEpoch(Controller.epochOf(status))
+            .setWitness(isWitness)
+            .clearDeclaredGroups()
+            .addAllDeclaredGroups(server.settings().machines.keySet())
+            .build();
     if (!own.equals(old)) {
       change.addHosts(own);
     }
@@ -188,9 +211,13 @@ final class HostAgent {
     stored.keySet().removeIf(metadata.groups()::containsKey);
     for (Map.Entry<Long, String> group : stored.entrySet()) {
       Replica replica = replicas.open.get(group.getKey());
-      Membership members = replica == null ? Membership.ofVoters(List.of(server.settings().self)) : replica.status().membership();
+      Membership members =
+          replica == null
+              ? Membership.ofVoters(List.of(server.settings().self))
+              : replica.status().membership();
       if (!members.voters().isEmpty()) {
-        change.addGroups(GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
+        change.addGroups(
+            GroupMove.adopt(forgotten(metadata, group.getKey(), group.getValue()), members));
         return true;
       }
       replicas.delete(group.getKey()); // It has received nothing yet.
@@ -200,9 +227,22 @@ final class HostAgent {
 
   /** If the name has another group by now, the forgotten one counts as deleted. Its leader reports any later epoch. */
   private GroupRecord forgotten(Metadata metadata, long id, String name) {
-    boolean isDeleted = replicas.files.deleted.containsKey(id) || metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
-    log.warn("{}: the metadata has lost the group {} (g{}); recording it again{}", server.name(), name, id, isDeleted ? " as deleted" : "");
-    GroupRecord.Builder group = GroupRecord.newBuilder().setId(id).setName(name).setTimeline(NewGroups.firstTimeline(id));
-    return isDeleted ? group.setState(State.DELETED).setDeletedMillis(server.runtime().currentTimeMillis()).build() : group.build();
+    boolean isDeleted =
+        replicas.files.deleted.containsKey(id)
+            || metadata.named(name).anyMatch(other -> other.getState() == State.LIVE);
+    log.warn(
+        "{}: the metadata has lost the group {} (g{}); recording it again{}",
+        server.name(),
+        name,
+        id,
+        isDeleted ? " as deleted" : "");
+    GroupRecord.Builder group =
+        GroupRecord.newBuilder().setId(id).setName(name).setTimeline(NewGroups.firstTimeline(id));
+    return isDeleted
+        ? group
+            .setState(State.DELETED)
+            .setDeletedMillis(server.runtime().currentTimeMillis())
+            .build()
+        : group.build();
   }
 }

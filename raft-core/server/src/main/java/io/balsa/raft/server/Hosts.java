@@ -1,30 +1,30 @@
 package io.balsa.raft.server;
-import io.balsa.raft.spi.Transport;
-import java.util.stream.Stream;
-import java.util.concurrent.atomic.AtomicLong;
+
+import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
+import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.Transport;
+import io.balsa.raft.spi.Transport.Dialer;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.HashMap;
-import io.balsa.raft.model.HostIdentity;
-import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
 import java.util.Optional;
-import io.balsa.raft.Outcome;
-import io.balsa.raft.spi.RaftRuntime;
 import java.util.Set;
 import java.util.TreeSet;
-
-import io.balsa.raft.server.wire.ClientWire.Kind;
-import io.balsa.raft.server.wire.ClientWire.Rank;
-import io.balsa.raft.spi.Transport.Dialer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The hosts that a client knows: its seeds, and those that any host has named recently. The client keeps to the cluster that
@@ -62,7 +62,9 @@ final class Hosts {
   }
 
   static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
   }
 
   /** Returns the id of the client's cluster; 0 until it has met one. */
@@ -87,12 +89,16 @@ final class Hosts {
 
   /** Returns the endpoint of the local server, if its replica of the group knows a leader. */
   Optional<String> localReplicaOf(String group) {
-    return local.filter(service -> service.rank(group).compareTo(Rank.FOLLOWER) >= 0).map(ClientService::endpoint);
+    return local
+        .filter(service -> service.rank(group).compareTo(Rank.FOLLOWER) >= 0)
+        .map(ClientService::endpoint);
   }
 
   /** Returns whether this process has a server that belongs to a cluster, and the endpoint is another host's. */
   boolean isPeerOfLocalServer(String host) {
-    return local.filter(service -> service.cluster() != 0 && !service.endpoint().equals(host)).isPresent();
+    return local
+        .filter(service -> service.cluster() != 0 && !service.endpoint().equals(host))
+        .isPresent();
   }
 
   /** The future fails like that of {@link Dialer#request}. A host of another cluster counts as unreachable. */
@@ -106,16 +112,20 @@ final class Hosts {
     return response.thenApply(received -> checkCluster(host, received, expected != 0));
   }
 
-  private CompletableFuture<Bytes> dial(String host, Request request, long expected, Duration timeout) {
+  private CompletableFuture<Bytes> dial(
+      String host, Request request, long expected, Duration timeout) {
     if (request.group().equals(ReplicatedLocks.GROUP)) {
       return dialer.request(host, request.encode(expected), timeout);
     }
     long size = OVERHEAD_BYTES + request.body().size() + request.known().size();
     CompletableFuture<Bytes> response =
         inFlightBytes.merge(host, size, Long::sum) > IN_FLIGHT_BYTES_MAX
-            ? CompletableFuture.failedFuture(new ConnectException("too many requests are in flight"))
+            ? CompletableFuture.failedFuture(
+                new ConnectException("too many requests are in flight"))
             : dialer.request(host, request.encode(expected), timeout);
-    return response.whenComplete((body, failure) -> inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
+    return response.whenComplete(
+        (body, failure) ->
+            inFlightBytes.computeIfPresent(host, (key, sum) -> sum == size ? null : sum - size));
   }
 
   /** @param wasExpected whether the request named the cluster, so that a foreign host has refused it */
@@ -126,16 +136,19 @@ final class Hosts {
     }
     String problem =
         "%s belongs to cluster %s, but this client uses cluster %s"
-            .formatted(host, HostIdentity.format(response.cluster()), HostIdentity.format(cluster.get()));
+            .formatted(
+                host, HostIdentity.format(response.cluster()), HostIdentity.format(cluster.get()));
     if (foreign.add(host)) {
       log.warn("{}. Correct the seeds, or restart the client if the cluster was replaced", problem);
     }
-    throw new CompletionException(wasExpected ? new ConnectException(problem) : new IOException(problem));
+    throw new CompletionException(
+        wasExpected ? new ConnectException(problem) : new IOException(problem));
   }
 
   /** Asks a host for its part in the group, and learns of the other hosts. */
   CompletableFuture<Response> locate(String host, String group) {
-    return send(host, new Request(Kind.LOCATE, group, Bytes.EMPTY), LOCATE_TIMEOUT).thenApply(response -> learn(host, response));
+    return send(host, new Request(Kind.LOCATE, group, Bytes.EMPTY), LOCATE_TIMEOUT)
+        .thenApply(response -> learn(host, response));
   }
 
   private Response learn(String host, Response response) {

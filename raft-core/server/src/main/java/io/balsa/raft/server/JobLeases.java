@@ -74,7 +74,9 @@ public final class JobLeases {
             .setAtMostMillis(millis(atMost))
             .setAtLeastMillis(millis(atLeast))
             .build();
-    return group.propose(Bytes.wrap(command.toByteArray())).thenApply(JobLeaseMachine.GRANTED::equals);
+    return group
+        .propose(Bytes.wrap(command.toByteArray()))
+        .thenApply(JobLeaseMachine.GRANTED::equals);
   }
 
   private static long millis(Duration duration) {

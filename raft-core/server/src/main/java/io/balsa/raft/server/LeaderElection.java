@@ -20,10 +20,7 @@ public final class LeaderElection implements AutoCloseable {
   private volatile boolean isClosed;
 
   LeaderElection(
-      String name,
-      LockClient client,
-      Supplier<LockHold> requests,
-      Consumer<LockHold> onElected) {
+      String name, LockClient client, Supplier<LockHold> requests, Consumer<LockHold> onElected) {
     this.name = name;
     this.client = client;
     this.requests = requests;

@@ -42,7 +42,7 @@ final class LockClient {
 
   /** Asks for a permit. If the timeout passes, {@link LockHold#acquired} is cancelled. */
   LockHold request(Request.Builder request, Duration ttl, Duration timeout) {
-    
+
     LockHold hold =
         new LockHold(this, request.setNumber(lastNumber.incrementAndGet()).build(), ttl, timeout);
     holds.add(hold);
@@ -123,8 +123,6 @@ final class LockClient {
     RaftRuntime.Timer timer = clock.after(nanos, task);
     var unused = future.whenComplete((result, failure) -> timer.cancel());
   }
-
-  
 
   private void callback(Runnable task) {
     clock.callbacks.execute(task);

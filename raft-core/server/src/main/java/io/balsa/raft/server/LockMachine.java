@@ -235,7 +235,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     }
     table = restored;
     epoch = header.getEpoch();
-    }
+  }
 
   private static <M> M read(Parser<M> parser, DataInputStream snapshot) throws IOException {
     M message = parser.parseDelimitedFrom(snapshot);

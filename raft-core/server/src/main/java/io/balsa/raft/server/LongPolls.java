@@ -1,17 +1,18 @@
 package io.balsa.raft.server;
+
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import io.balsa.raft.model.NodeStoppedException;
-import io.balsa.raft.spi.RaftRuntime;
 import java.util.Set;
-import io.balsa.raft.spi.StateMachine;
+import java.util.concurrent.CompletableFuture;
 
 /** The queries that wait for a change of one state machine. Thread-safe; queries run on the apply thread. */
 final class LongPolls {
@@ -55,12 +56,17 @@ final class LongPolls {
 
   /** Repeats the queries whose results may have changed. Called on the apply thread. */
   void onChange() {
-    Collection<Bytes> queries = machine instanceof RaftServer.SelectiveWakeUp selective ? selective.takeChangedQueries() : queries();
+    Collection<Bytes> queries =
+        machine instanceof RaftServer.SelectiveWakeUp selective
+            ? selective.takeChangedQueries()
+            : queries();
     for (Bytes query : queries) {
       List<Poll> waiting = waitingFor(query);
       try {
         Bytes result = waiting.isEmpty() ? Bytes.EMPTY : machine.query(query);
-        waiting.stream().filter(poll -> !poll.known().equals(result)).forEach(poll -> poll.answer().complete(result));
+        waiting.stream()
+            .filter(poll -> !poll.known().equals(result))
+            .forEach(poll -> poll.answer().complete(result));
       } catch (RuntimeException e) {
         waiting.forEach(poll -> poll.answer().completeExceptionally(e));
       }
@@ -69,7 +75,15 @@ final class LongPolls {
 
   /** Lets the callers ask another replica. */
   void close() {
-    queries().forEach(query -> waitingFor(query).forEach(poll -> poll.answer().completeExceptionally(new NodeStoppedException("the replica has stopped"))));
+    queries()
+        .forEach(
+            query ->
+                waitingFor(query)
+                    .forEach(
+                        poll ->
+                            poll.answer()
+                                .completeExceptionally(
+                                    new NodeStoppedException("the replica has stopped"))));
   }
 
   private synchronized List<Bytes> queries() {

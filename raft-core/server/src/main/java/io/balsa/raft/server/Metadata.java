@@ -1,17 +1,17 @@
 package io.balsa.raft.server;
-import java.util.stream.Collectors;
-import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.List;
-import java.util.Objects;
-import java.util.SortedMap;
-import java.util.stream.Stream;
-import java.util.TreeMap;
 
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord.State;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The hosts and groups of a cluster, as its metadata group has recorded them (decision 77). Immutable.
@@ -20,7 +20,12 @@ import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
  * @param administered the version after the last change by an administrator
  * @param replicas the wanted number of voters in each group
  */
-record Metadata(long version, long administered, int replicas, SortedMap<String, HostRecord> hosts, SortedMap<Long, GroupRecord> groups) {
+record Metadata(
+    long version,
+    long administered,
+    int replicas,
+    SortedMap<String, HostRecord> hosts,
+    SortedMap<Long, GroupRecord> groups) {
   static final Metadata EMPTY = new Metadata(0, 0, 0, new TreeMap<>(), new TreeMap<>());
 
   /** The metadata group has a record like any other. All hosts outside its places are its learners. */
@@ -33,7 +38,9 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
   static String checkName(String name) {
     if (!NAMES.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "the name of a group must have 1 to 64 ASCII letters, digits, '_', '.' and '-', and begin with none of the last two, but is '" + name + "'");
+          "the name of a group must have 1 to 64 ASCII letters, digits, '_', '.' and '-', and begin with none of the last two, but is '"
+              + name
+              + "'");
     }
     return name;
   }
@@ -43,13 +50,28 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
   }
 
   MetadataChange toSnapshot() {
-    return change().setAdministered(administered).setReplicas(replicas).addAllHosts(hosts.values()).addAllGroups(groups.values()).build();
+    return change()
+        .setAdministered(administered)
+        .setReplicas(replicas)
+        .addAllHosts(hosts.values())
+        .addAllGroups(groups.values())
+        .build();
   }
 
   /** Leaves out the purged groups, whose number has no bound, unless a host declares them or must still stop them. */
   MetadataChange toReport() {
-    Set<String> declared = hosts.values().stream().flatMap(host -> host.getDeclaredGroupsList().stream()).collect(Collectors.toSet());
-    List<GroupRecord> shown = groups.values().stream().filter(group -> group.getState() != State.PURGED || group.getHoldersCount() > 0 || declared.contains(group.getName())).toList();
+    Set<String> declared =
+        hosts.values().stream()
+            .flatMap(host -> host.getDeclaredGroupsList().stream())
+            .collect(Collectors.toSet());
+    List<GroupRecord> shown =
+        groups.values().stream()
+            .filter(
+                group ->
+                    group.getState() != State.PURGED
+                        || group.getHoldersCount() > 0
+                        || declared.contains(group.getName()))
+            .toList();
     return toSnapshot().toBuilder().clearGroups().addAllGroups(shown).build();
   }
 
@@ -59,7 +81,11 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
   }
 
   static boolean isEmpty(MetadataChange.Builder change) {
-    return change.getReplicas() + change.getHostsCount() + change.getGroupsCount() + change.getRemovedHostsCount() == 0;
+    return change.getReplicas()
+            + change.getHostsCount()
+            + change.getGroupsCount()
+            + change.getRemovedHostsCount()
+        == 0;
   }
 
   Metadata with(MetadataChange change, long newVersion) {
@@ -68,7 +94,12 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
     change.getRemovedHostsList().forEach(newHosts::remove);
     SortedMap<Long, GroupRecord> newGroups = new TreeMap<>(groups);
     change.getGroupsList().forEach(group -> newGroups.put(group.getId(), group));
-    return new Metadata(newVersion, Math.max(administered, change.getAdministered()), change.getReplicas() == 0 ? replicas : change.getReplicas(), newHosts, newGroups);
+    return new Metadata(
+        newVersion,
+        Math.max(administered, change.getAdministered()),
+        change.getReplicas() == 0 ? replicas : change.getReplicas(),
+        newHosts,
+        newGroups);
   }
 
   List<String> endpoints() {
@@ -77,7 +108,8 @@ record Metadata(long version, long administered, int replicas, SortedMap<String,
 
   /** Returns the record of a host. One that was removed counts as leaving. */
   HostRecord host(String name) {
-    return Objects.requireNonNullElseGet(hosts.get(name), () -> HostRecord.newBuilder().setName(name).setLeaving(true).build());
+    return Objects.requireNonNullElseGet(
+        hosts.get(name), () -> HostRecord.newBuilder().setName(name).setLeaving(true).build());
   }
 
   List<GroupRecord> live() {

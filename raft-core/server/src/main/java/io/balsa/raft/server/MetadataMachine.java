@@ -1,13 +1,13 @@
 package io.balsa.raft.server;
-import io.balsa.raft.model.Bytes;
-import java.io.DataInputStream;
-import io.balsa.raft.model.EntryId;
-import java.io.IOException;
-import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.spi.StateMachine;
 
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
 
 /**
  * The state machine of the metadata group: a compare-and-set of records. All decisions are made by the proposer, so hosts of

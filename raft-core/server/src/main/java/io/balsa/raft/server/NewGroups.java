@@ -1,16 +1,16 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.GroupTag;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupTag;
 
 /** Creates the records of new groups. A name never has two groups that can serve. */
 final class NewGroups {
@@ -28,26 +28,49 @@ final class NewGroups {
   /** Returns why a group can't take this name now. A recovery of the metadata may have lost a group that a host still runs. */
   Optional<String> obstacle(String name) {
     Optional<String> running =
-        metadata.named(name).filter(group -> group.getHoldersCount() > 0).findAny()
-            .map(group -> group.getHoldersList() + " haven't confirmed that the former group " + name + " has stopped");
+        metadata
+            .named(name)
+            .filter(group -> group.getHoldersCount() > 0)
+            .findAny()
+            .map(
+                group ->
+                    group.getHoldersList()
+                        + " haven't confirmed that the former group "
+                        + name
+                        + " has stopped");
     return running.or(
         () ->
             metadata.hosts().values().stream()
                 .filter(host -> host.getDirectory() != 0 && host.getEpoch() < epoch)
                 .findAny()
-                .map(host -> host.getName() + " hasn't reported its groups since the last recovery"));
+                .map(
+                    host ->
+                        host.getName() + " hasn't reported its groups since the last recovery"));
   }
 
   /** Returns the record of a new group, or empty while too few hosts have registered. */
   Optional<GroupRecord> create(String name, long id, OptionalLong restoreMillis) {
-    return placement.forNewGroup().map(places -> {
-      // One host restores the group, so that the hosts needn't agree on what the archive contains.
-      List<String> voters = restoreMillis.isPresent() ? places.subList(0, 1) : places;
-      GroupTag tag = GroupTag.newBuilder().setTimeline(firstTimeline(id)).setHistory(firstTimeline(id)).build();
-      GroupRecord.Builder group = GroupRecord.newBuilder().setId(id).setName(name).setTimeline(tag.getTimeline()).setFirstMembership(Protobuf.wrap(firstMembership(voters, tag).encode()));
-      restoreMillis.ifPresent(group::setRestoreMillis);
-      return Placement.withPlaces(group.build(), places);
-    });
+    return placement
+        .forNewGroup()
+        .map(
+            places -> {
+              // One host restores the group, so that the hosts needn't agree on what the archive
+              // contains.
+              List<String> voters = restoreMillis.isPresent() ? places.subList(0, 1) : places;
+              GroupTag tag =
+                  GroupTag.newBuilder()
+                      .setTimeline(firstTimeline(id))
+                      .setHistory(firstTimeline(id))
+                      .build();
+              GroupRecord.Builder group =
+                  GroupRecord.newBuilder()
+                      .setId(id)
+                      .setName(name)
+                      .setTimeline(tag.getTimeline())
+                      .setFirstMembership(Protobuf.wrap(firstMembership(voters, tag).encode()));
+              restoreMillis.ifPresent(group::setRestoreMillis);
+              return Placement.withPlaces(group.build(), places);
+            });
   }
 
   static String firstTimeline(long group) {
@@ -66,6 +89,10 @@ final class NewGroups {
         witnesses.add(NodeId.of(voter));
       }
     }
-    return Membership.ofVoters(directories.keySet()).withDirectories(directories).withEndpoints(endpoints).withWitnesses(witnesses).withData(GroupTags.data(tag));
+    return Membership.ofVoters(directories.keySet())
+        .withDirectories(directories)
+        .withEndpoints(endpoints)
+        .withWitnesses(witnesses)
+        .withData(GroupTags.data(tag));
   }
 }

@@ -1,4 +1,7 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -7,14 +10,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.stream.Stream;
 import java.util.TreeSet;
-
-import io.balsa.raft.server.wire.ClusterWire.HostRecord;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Chooses the places of groups. Hosts get equal numbers of replicas, and of preferred leaders. Not thread-safe. */
 final class Placement {
@@ -47,7 +47,8 @@ final class Placement {
     if (places.isEmpty() || !isComplete) {
       return Optional.empty();
     }
-    places.sort(Comparator.comparing(this::isWitness).thenComparing(host -> leading.getOrDefault(host, 0)));
+    places.sort(
+        Comparator.comparing(this::isWitness).thenComparing(host -> leading.getOrDefault(host, 0)));
     count(places, 1);
     return Optional.of(places);
   }
@@ -74,25 +75,42 @@ final class Placement {
   private List<String> fill(List<String> present) {
     Set<String> hosts = new LinkedHashSet<>(present);
     candidates()
-        .sorted(Comparator.comparing((String host) -> !isResponsive.test(host)).thenComparing(this::loadOf))
+        .sorted(
+            Comparator.comparing((String host) -> !isResponsive.test(host))
+                .thenComparing(this::loadOf))
         .forEach(hosts::add);
-    List<String> places = new ArrayList<>(hosts.stream().filter(host -> !isWitness(host)).limit(metadata.replicas()).toList());
-    hosts.stream().filter(this::isWitness).limit(Math.min(places.size(), metadata.replicas() - places.size())).forEach(places::add);
+    List<String> places =
+        new ArrayList<>(
+            hosts.stream().filter(host -> !isWitness(host)).limit(metadata.replicas()).toList());
+    hosts.stream()
+        .filter(this::isWitness)
+        .limit(Math.min(places.size(), metadata.replicas() - places.size()))
+        .forEach(places::add);
     return places;
   }
 
   /** Returns a group with one place moved, or with another preferred leader, if that evens out the hosts. */
   Optional<GroupRecord> nextBalancingStep() {
-    List<String> targets = candidates().filter(isResponsive).filter(host -> !isWitness(host)).sorted(Comparator.comparing(this::loadOf)).toList();
+    List<String> targets =
+        candidates()
+            .filter(isResponsive)
+            .filter(host -> !isWitness(host))
+            .sorted(Comparator.comparing(this::loadOf))
+            .toList();
     return dataGroups()
         .flatMap(group -> moved(group, targets).stream())
         .findFirst()
-        .or(() -> dataGroups().flatMap(group -> withOtherLeader(group, targets).stream()).findFirst());
+        .or(
+            () ->
+                dataGroups()
+                    .flatMap(group -> withOtherLeader(group, targets).stream())
+                    .findFirst());
   }
 
   private Optional<GroupRecord> moved(GroupRecord group, List<String> targets) {
     List<String> places = new ArrayList<>(group.getPlacesList());
-    Optional<String> from = places.stream().filter(host -> !isWitness(host)).max(Comparator.comparing(this::loadOf));
+    Optional<String> from =
+        places.stream().filter(host -> !isWitness(host)).max(Comparator.comparing(this::loadOf));
     Optional<String> to = targets.stream().filter(host -> !places.contains(host)).findFirst();
     if (from.isEmpty() || to.isEmpty() || loadOf(from.get()) - loadOf(to.get()) < 2) {
       return Optional.empty();
@@ -104,7 +122,10 @@ final class Placement {
   private Optional<GroupRecord> withOtherLeader(GroupRecord group, List<String> targets) {
     List<String> places = new ArrayList<>(group.getPlacesList());
     int most = leading.getOrDefault(places.get(0), 0);
-    Optional<String> other = targets.stream().filter(host -> places.contains(host) && leading.getOrDefault(host, 0) < most - 1).findFirst();
+    Optional<String> other =
+        targets.stream()
+            .filter(host -> places.contains(host) && leading.getOrDefault(host, 0) < most - 1)
+            .findFirst();
     other.ifPresent(host -> Collections.swap(places, 0, places.indexOf(host)));
     return other.map(host -> withPlaces(group, places));
   }
@@ -113,11 +134,19 @@ final class Placement {
   static GroupRecord withPlaces(GroupRecord group, List<String> places) {
     SortedSet<String> holders = new TreeSet<>(group.getHoldersList());
     holders.addAll(places);
-    return group.toBuilder().clearPlaces().addAllPlaces(places).clearHolders().addAllHolders(holders).setGeneration(group.getGeneration() + 1).build();
+    return group.toBuilder()
+        .clearPlaces()
+        .addAllPlaces(places)
+        .clearHolders()
+        .addAllHolders(holders)
+        .setGeneration(group.getGeneration() + 1)
+        .build();
   }
 
   private Stream<String> candidates() {
-    return metadata.hosts().values().stream().filter(host -> host.getDirectory() != 0 && !host.getLeaving()).map(HostRecord::getName);
+    return metadata.hosts().values().stream()
+        .filter(host -> host.getDirectory() != 0 && !host.getLeaving())
+        .map(HostRecord::getName);
   }
 
   private int loadOf(String host) {

@@ -1,5 +1,4 @@
 package io.balsa.raft.server;
-import java.util.concurrent.TimeoutException;
 
 import io.balsa.raft.Outcome;
 import io.balsa.raft.model.Bytes;
@@ -30,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -74,7 +74,9 @@ public final class RaftAdmin {
   private String bootstrapOnce() {
     return client.hosts.cluster() == 0
         ? sendToAny(client.hosts.known(), AdminRequest.newBuilder().setBootstrap(true))
-        : "no host of this client's cluster " + HostIdentity.format(client.hosts.cluster()) + " answers. To replace that cluster, use a new client";
+        : "no host of this client's cluster "
+            + HostIdentity.format(client.hosts.cluster())
+            + " answers. To replace that cluster, use a new client";
   }
 
   /** Returns the state of the cluster, even without a leader. Costs a linearizable read on each replica. */
@@ -89,13 +91,16 @@ public final class RaftAdmin {
 
   /** Adds a host with an empty directory, which then receives its share of the replicas. For a known host, sets its endpoint. */
   public void addHost(String name, String endpoint) {
-    execute(AdminRequest.newBuilder().setAddHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint)));
+    execute(
+        AdminRequest.newBuilder()
+            .setAddHost(HostRecord.newBuilder().setName(name).setEndpoint(endpoint)));
   }
 
   /** Moves the replicas of a host, which may be down, to the others, and then removes it. Stop it once the cluster is ready. */
   public void removeHost(String name) {
     if (!current().hosts().containsKey(name)) {
-      throw new IllegalStateException(name + " isn't a host of the cluster, or was already removed. Nothing was changed");
+      throw new IllegalStateException(
+          name + " isn't a host of the cluster, or was already removed. Nothing was changed");
     }
     execute(AdminRequest.newBuilder().setRemoveHost(name));
   }
@@ -116,12 +121,17 @@ public final class RaftAdmin {
    * @param moment the last moment whose commands are restored; {@link Instant#MAX} for all
    */
   public void restoreGroup(String name, Instant moment) {
-    long millis = moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE)) ? Long.MAX_VALUE : moment.toEpochMilli();
+    long millis =
+        moment.isAfter(Instant.ofEpochMilli(Long.MAX_VALUE))
+            ? Long.MAX_VALUE
+            : moment.toEpochMilli();
     execute(AdminRequest.newBuilder().setCreateGroup(create(name).setRestoreMillis(millis)));
   }
 
   private AdminRequest.Create.Builder create(String name) {
-    return AdminRequest.Create.newBuilder().setName(Metadata.checkName(name)).setId(ServerContext.newGroupId(runtime));
+    return AdminRequest.Create.newBuilder()
+        .setName(Metadata.checkName(name))
+        .setId(ServerContext.newGroupId(runtime));
   }
 
   /** Stops a group. Its data is kept for the {@linkplain RaftServer.Builder#retention retention}, and then deleted. */
@@ -135,14 +145,16 @@ public final class RaftAdmin {
 
   /** Starts the last deleted group with this name again, if its data is still kept. */
   public void undeleteGroup(String name) {
-    GroupRecord last = Collections.max(known(name), Comparator.comparing(GroupRecord::getDeletedMillis));
+    GroupRecord last =
+        Collections.max(known(name), Comparator.comparing(GroupRecord::getDeletedMillis));
     execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
   }
 
   private List<GroupRecord> known(String name) {
     List<GroupRecord> groups = current().named(name).toList();
     if (groups.isEmpty()) {
-      throw new IllegalStateException("there is no group " + name + ", or its data is gone. Nothing was changed");
+      throw new IllegalStateException(
+          "there is no group " + name + ", or its data is gone. Nothing was changed");
     }
     return groups;
   }
@@ -161,31 +173,49 @@ public final class RaftAdmin {
    */
   public SortedSet<String> recover(Collection<String> lost) {
     SortedSet<String> recovered = new TreeSet<>();
-    repeat(client.timeout(), () -> recoverOnce(new Recovery(observe(true), Set.copyOf(lost)), recovered));
-    execute(AdminRequest.newBuilder().setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
+    repeat(
+        client.timeout(),
+        () -> recoverOnce(new Recovery(observe(true), Set.copyOf(lost)), recovered));
+    execute(
+        AdminRequest.newBuilder()
+            .setDeclareLost(AdminRequest.Names.newBuilder().addAllNames(lost)));
     return recovered;
   }
 
   /** The metadata comes first, because it lists the other groups. */
   private String recoverOnce(Recovery recovery, Set<String> recovered) {
-    String obstacle = recovery.unexcusedSilence().orElseGet(() -> recoverGroup(recovery, Metadata.GROUP, Metadata.NAME, recovered));
+    String obstacle =
+        recovery
+            .unexcusedSilence()
+            .orElseGet(() -> recoverGroup(recovery, Metadata.GROUP, Metadata.NAME, recovered));
     if (!obstacle.isEmpty()) {
       return obstacle;
     }
     Metadata metadata = recovery.view().metadata();
-    long epoch = recovery.view().copies(Metadata.GROUP).stream().mapToLong(copy -> copy.report().getEpoch()).max().orElse(0);
+    long epoch =
+        recovery.view().copies(Metadata.GROUP).stream()
+            .mapToLong(copy -> copy.report().getEpoch())
+            .max()
+            .orElse(0);
     Stream<String> unreported =
         metadata.hosts().values().stream()
             .filter(host -> !recovery.lost().contains(host.getName()) && host.getEpoch() < epoch)
             .map(host -> host.getName() + " hasn't reported its groups yet");
-    Stream<String> groups = metadata.live().stream().filter(group -> group.getId() != Metadata.GROUP).map(group -> recoverGroup(recovery, group.getId(), group.getName(), recovered));
-    return Stream.concat(unreported, groups).filter(reason -> !reason.isEmpty()).collect(Collectors.joining("; "));
+    Stream<String> groups =
+        metadata.live().stream()
+            .filter(group -> group.getId() != Metadata.GROUP)
+            .map(group -> recoverGroup(recovery, group.getId(), group.getName(), recovered));
+    return Stream.concat(unreported, groups)
+        .filter(reason -> !reason.isEmpty())
+        .collect(Collectors.joining("; "));
   }
 
   private String recoverGroup(Recovery recovery, long id, String name, Set<String> recovered) {
     Recovery.Step step = recovery.next(id, name);
     if (step instanceof Recovery.Send send) {
-      String obstacle = send(Objects.requireNonNull(recovery.view().endpoints().get(send.host())), send.request());
+      String obstacle =
+          send(
+              Objects.requireNonNull(recovery.view().endpoints().get(send.host())), send.request());
       if (obstacle.isEmpty() && send.request().hasRecover()) {
         log.warn("{} is now the only voter of {}", send.host(), name);
         recovered.add(name);
@@ -198,19 +228,24 @@ public final class RaftAdmin {
   /** Returns the metadata after a linearizable read. */
   private Metadata current() {
     AtomicReference<Metadata> metadata = new AtomicReference<>(Metadata.EMPTY);
-    repeatOnCurrent(view -> {
-      metadata.set(view.metadata());
-      return "";
-    });
+    repeatOnCurrent(
+        view -> {
+          metadata.set(view.metadata());
+          return "";
+        });
     return Objects.requireNonNull(metadata.get());
   }
 
   /** The report also tells the client its cluster, so that no other one executes a request. */
   private void repeatOnCurrent(Function<ClusterView, String> attempt) {
-    repeat(client.timeout(), () -> {
-      ClusterView view = observe(false);
-      return view.current().isEmpty() ? "the metadata group has no leader that answers: " + view.problems() : attempt.apply(view);
-    });
+    repeat(
+        client.timeout(),
+        () -> {
+          ClusterView view = observe(false);
+          return view.current().isEmpty()
+              ? "the metadata group has no leader that answers: " + view.problems()
+              : attempt.apply(view);
+        });
   }
 
   /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
@@ -221,24 +256,31 @@ public final class RaftAdmin {
     Set<String> next = client.hosts.known();
     while (!next.isEmpty()) {
       Map<String, CompletableFuture<Outcome<Bytes>>> answers = new LinkedHashMap<>();
-      next.forEach(endpoint -> answers.put(endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
+      next.forEach(
+          endpoint ->
+              answers.put(
+                  endpoint, ask(endpoint, AdminRequest.newBuilder().setReport(isComplete))));
       answers.forEach((endpoint, answer) -> collect(view, endpoint, answer));
       asked.addAll(next);
       next = new TreeSet<>(view.metadata().endpoints());
       next.removeAll(asked);
     }
-if (!view.current().isEmpty()) {
+    if (!view.current().isEmpty()) {
       client.hosts.learn(view.metadata().endpoints());
     }
     return view;
   }
 
-  private void collect(ClusterView view, String endpoint, CompletableFuture<Outcome<Bytes>> answer) {
+  private void collect(
+      ClusterView view, String endpoint, CompletableFuture<Outcome<Bytes>> answer) {
     try {
       if (await(answer) instanceof Outcome.Committed<Bytes> committed) {
         HostReport report = Protobuf.decode(HostReport.parser(), committed.result());
         if (report.getCluster() == 0) {
-          view.problems().put(endpoint, "belongs to no cluster yet. To join one, its seeds must name a running host");
+          view.problems()
+              .put(
+                  endpoint,
+                  "belongs to no cluster yet. To join one, its seeds must name a running host");
         } else {
           view.reports().put(report.getName(), report);
           view.endpoints().put(report.getName(), endpoint);
@@ -252,7 +294,8 @@ if (!view.current().isEmpty()) {
   }
 
   private void execute(AdminRequest.Builder request) {
-    repeatOnCurrent(view -> sendToAny(view.current(), request.setVersion(view.metadata().version())));
+    repeatOnCurrent(
+        view -> sendToAny(view.current(), request.setVersion(view.metadata().version())));
   }
 
   private String sendToAny(Collection<String> endpoints, AdminRequest.Builder request) {
@@ -277,7 +320,9 @@ if (!view.current().isEmpty()) {
     }
     if (outcome instanceof Outcome.Refused<Bytes> refused) {
       if (client.hosts.isPeerOfLocalServer(endpoint)) {
-        return endpoint + ": " + refused.reason(); // The local server needs no permission, so it decides.
+        return endpoint
+            + ": "
+            + refused.reason(); // The local server needs no permission, so it decides.
       }
       throw new IllegalStateException(refused.reason());
     } else if (outcome instanceof Outcome.Committed<Bytes> answer) {
@@ -299,7 +344,10 @@ if (!view.current().isEmpty()) {
   }
 
   private CompletableFuture<Outcome<Bytes>> ask(String endpoint, AdminRequest.Builder request) {
-    return client.hosts.send(endpoint, new Request(Kind.ADMINISTER, "", Protobuf.encode(request)), REQUEST_TIMEOUT).thenApply(Response::outcome);
+    return client
+        .hosts
+        .send(endpoint, new Request(Kind.ADMINISTER, "", Protobuf.encode(request)), REQUEST_TIMEOUT)
+        .thenApply(Response::outcome);
   }
 
   /** Repeats an attempt until it returns "" instead of an obstacle. */
@@ -309,7 +357,8 @@ if (!view.current().isEmpty()) {
     for (String obstacle = attempt.get(); !obstacle.isEmpty(); obstacle = attempt.get()) {
       long now = runtime.nanoTime();
       if (Duration.ofNanos(now - start).compareTo(timeout) >= 0 || !pause()) {
-        throw new IllegalStateException("not finished: " + obstacle + ". Repeat the call to continue");
+        throw new IllegalStateException(
+            "not finished: " + obstacle + ". Repeat the call to continue");
       } else if (now - loggedAt >= PROGRESS_NANOS) {
         log.info("waiting: {}", obstacle);
         loggedAt = now;

@@ -1,8 +1,5 @@
 package io.balsa.raft.server;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.runtime.ThreadRuntime;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.spi.RaftRuntime;
@@ -19,6 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Uses a cluster from a process that stores nothing. It keeps to the cluster that it meets first. Thread-safe: share one client
@@ -34,13 +33,13 @@ public final class RaftClient implements RaftService {
   private static final Logger log = LoggerFactory.getLogger(RaftClient.class);
   static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-/** An idle client also learns of new hosts, before all that it knows are replaced. */
+  /** An idle client also learns of new hosts, before all that it knows are replaced. */
   private static final Duration DISCOVERY_PAUSE = Duration.ofSeconds(5);
 
   private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
 
   final Hosts hosts;
-final Calls calls;
+  final Calls calls;
   final RaftSession.Timer timer;
   private final Dialer dialer;
   private final Duration timeout;
@@ -53,7 +52,13 @@ final Calls calls;
   private final CompletableFuture<Void> closing = new CompletableFuture<>();
   private final ReplicatedLocks locks;
 
-  RaftClient(Dialer dialer, List<String> seeds, Optional<ClientService> local, Duration timeout, RaftRuntime runtime, Runnable closeRuntime) {
+  RaftClient(
+      Dialer dialer,
+      List<String> seeds,
+      Optional<ClientService> local,
+      Duration timeout,
+      RaftRuntime runtime,
+      Runnable closeRuntime) {
     this.dialer = dialer;
     this.timeout = timeout;
     this.runtime = runtime;
@@ -82,7 +87,8 @@ final Calls calls;
 
   @Override
   public RaftGroup group(String name) {
-    return groups.computeIfAbsent(Metadata.checkName(name), key -> new RaftGroup(this, name, new Route(name, hosts, lane)));
+    return groups.computeIfAbsent(
+        Metadata.checkName(name), key -> new RaftGroup(this, name, new Route(name, hosts, lane)));
   }
 
   @Override
@@ -157,7 +163,8 @@ final Calls calls;
 
   private void await(CompletableFuture<?> event, long deadline) {
     try {
-      var unused = runtime.await(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
+      var unused =
+          runtime.await(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -184,7 +191,7 @@ final Calls calls;
   /** Configures a client. Not thread-safe. */
   public static final class Builder {
     private final List<String> seeds;
-private @Nullable Network network;
+    private @Nullable Network network;
     private Duration timeout = TIMEOUT;
     private @Nullable RaftRuntime runtime;
 

@@ -36,19 +36,19 @@ public final class RaftGroup {
   private @Nullable CompletableFuture<RaftSession<Bytes>> session;
 
   RaftGroup(RaftClient client, String name, Route route) {
-this.client = client;
-this.name = name;
-this.route = route;
-}
+    this.client = client;
+    this.name = name;
+    this.route = route;
+  }
 
-public String name() {
-return name;
-}
+  public String name() {
+    return name;
+  }
 
-/** Returns the client, or the client within the server, to which this object belongs. */
-public RaftClient client() {
-return client;
-}
+  /** Returns the client, or the client within the server, to which this object belongs. */
+  public RaftClient client() {
+    return client;
+  }
 
   /** Like {@link #propose(Bytes, Duration)}, with the client's timeout. */
   public CompletableFuture<Bytes> propose(Bytes command) {
@@ -70,12 +70,14 @@ return client;
    *
    * @param command called for each session that tries the command, so the last one has applied it. Must not block
    */
-  public CompletableFuture<Bytes> proposeInSession(Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
+  public CompletableFuture<Bytes> proposeInSession(
+      Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
     keepsSession = true;
     return propose(0, command, timeout);
   }
 
-  private CompletableFuture<Bytes> propose(int bytes, Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
+  private CompletableFuture<Bytes> propose(
+      int bytes, Function<RaftSession<Bytes>, Bytes> command, Duration timeout) {
     started.incrementAndGet();
     CompletableFuture<Bytes> result =
         client.calls.start(
@@ -106,7 +108,8 @@ return client;
                     if (failure == null) {
                       call.result.complete(result);
                     } else if (Hosts.unwrap(failure) instanceof SessionException ended
-                        && (ended.reason() == SessionException.Reason.EXPIRED || ended.reason() == SessionException.Reason.CLOSED)
+                        && (ended.reason() == SessionException.Reason.EXPIRED
+                            || ended.reason() == SessionException.Reason.CLOSED)
                         && !ended.mayBeApplied()) {
                       call.retry();
                     } else {
@@ -136,7 +139,8 @@ return client;
   }
 
   /** Lets an unused session expire, because its keep-alives would wake the group forever. */
-  private synchronized void endIfIdle(CompletableFuture<RaftSession<Bytes>> open, long finishedBefore) {
+  private synchronized void endIfIdle(
+      CompletableFuture<RaftSession<Bytes>> open, long finishedBefore) {
     if (keepsSession) {
       return;
     }
@@ -230,7 +234,9 @@ return client;
    * @param patience after this time, five seconds at most, the future completes with {@code known}
    */
   public CompletableFuture<Bytes> awaitChange(Bytes query, Bytes known, Duration patience) {
-    return query(new Request(Kind.LOCAL, name, 0, query, patience, known), client.timeout().plus(LongPolls.PATIENCE_MAX));
+    return query(
+        new Request(Kind.LOCAL, name, 0, query, patience, known),
+        client.timeout().plus(LongPolls.PATIENCE_MAX));
   }
 
   private CompletableFuture<Bytes> query(Request request, Duration timeout) {

@@ -67,7 +67,8 @@ public final class RaftMeters implements MeterBinder {
         NodeStatus::queuedBytes);
     bindLag(registry);
     node.setMetrics(new Recorder(registry, tags));
-    node.beforeClose(() -> removeGauges(registry)); // They would hide those of the group's next replica.
+    node.beforeClose(
+        () -> removeGauges(registry)); // They would hide those of the group's next replica.
   }
 
   private void removeGauges(MeterRegistry registry) {

@@ -93,8 +93,16 @@ public final class RaftServer implements RaftService {
     archives = new Archives(context);
     replicas = new Replicas(context, archives, lane, timers, new ReplicaListener());
     agent = new HostAgent(context, replicas, new Controller(context, archives), lane);
-    service = new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
-    client = new RaftClient(dialer, List.copyOf(settings.seeds.values()), Optional.of(service), settings.timeout, host.runtime(), () -> {});
+    service =
+        new ClientService(context, new AdminService(context, replicas, archives, lane, timers));
+    client =
+        new RaftClient(
+            dialer,
+            List.copyOf(settings.seeds.values()),
+            Optional.of(service),
+            settings.timeout,
+            host.runtime(),
+            () -> {});
   }
 
   /**
@@ -113,7 +121,8 @@ public final class RaftServer implements RaftService {
   private void start() {
     context.metadata().onChange(agent::wake);
     replicas.openStored();
-    CompletableFuture<Void> opened = context.host().cluster().thenAcceptAsync(replicas::openMetadata, lane);
+    CompletableFuture<Void> opened =
+        context.host().cluster().thenAcceptAsync(replicas::openMetadata, lane);
     if (identity().cluster() != 0) {
       try {
         context.runtime().join(opened);
@@ -157,11 +166,13 @@ public final class RaftServer implements RaftService {
   public void onOpen(String group, Consumer<RaftNode<?>> callback) {
     lane.execute(
         () -> {
-          onOpen = onOpen.andThen((name, node) -> {
-            if (name.equals(group)) {
-              callback.accept(node);
-            }
-          });
+          onOpen =
+              onOpen.andThen(
+                  (name, node) -> {
+                    if (name.equals(group)) {
+                      callback.accept(node);
+                    }
+                  });
           service.node(group).ifPresent(callback);
         });
   }
@@ -180,7 +191,8 @@ public final class RaftServer implements RaftService {
       return Optional.of("the server has stopped");
     }
     Builder settings = context.settings();
-    // Only the leader's list counts: a rolling update that adds this host must go on, and one that removes it must wait for its voters.
+    // Only the leader's list counts: a rolling update that adds this host must go on, and one that
+    // removes it must wait for its voters.
     if (!settings.wantedHosts.isEmpty() && client.hosts.isOutside(settings.endpoint())) {
       return Optional.empty(); // It only acts as a client.
     }
@@ -225,7 +237,10 @@ public final class RaftServer implements RaftService {
 
   /** If the whole cluster stops, no later leader uploads the last commands. */
   private void flushArchives() {
-    var flushes = archives.archivers().values().stream().map(Archiver::flush).toArray(CompletableFuture<?>[]::new);
+    var flushes =
+        archives.archivers().values().stream()
+            .map(Archiver::flush)
+            .toArray(CompletableFuture<?>[]::new);
     try {
       var unused = context.runtime().await(CompletableFuture.allOf(flushes), ARCHIVE_PATIENCE);
     } catch (InterruptedException e) {
@@ -235,7 +250,11 @@ public final class RaftServer implements RaftService {
 
   private final class ReplicaListener implements Replicas.Listener {
     @Override
-    public void onOpen(String name, RaftNode<SessionResult<Bytes>> node, StateMachine<Bytes> machine, LongPolls polls) {
+    public void onOpen(
+        String name,
+        RaftNode<SessionResult<Bytes>> node,
+        StateMachine<Bytes> machine,
+        LongPolls polls) {
       if (machine instanceof LockMachine locks) {
         LockExpiry.start(node, locks);
       }
@@ -273,14 +292,16 @@ public final class RaftServer implements RaftService {
     Predicate<Optional<X509Certificate>> isAdministrator = certificate -> false;
     BiConsumer<String, RaftNode<?>> onOpen = (name, node) -> {};
     private @Nullable BiFunction<String, Path, StateMachine<Bytes>> otherMachines;
-    private Function<Path, LogStore> logStores = path -> FileLogStore.on(disk, path, FileLogStore.SEGMENT_BYTES);
+    private Function<Path, LogStore> logStores =
+        path -> FileLogStore.on(disk, path, FileLogStore.SEGMENT_BYTES);
     private @Nullable Network network;
     private @Nullable RaftRuntime runtime;
     private @Nullable Transport transport;
 
     private Builder(NodeId self, Path directory, SortedMap<NodeId, String> seeds) {
       if (!seeds.containsKey(self)) {
-        throw new InvalidConfigException("the seeds must contain this host's own endpoint, as " + self + "=HOST:PORT");
+        throw new InvalidConfigException(
+            "the seeds must contain this host's own endpoint, as " + self + "=HOST:PORT");
       }
       this.self = self;
       this.directory = directory;
@@ -318,9 +339,12 @@ public final class RaftServer implements RaftService {
 
     StateMachine<Bytes> newMachine(String name, Path state) {
       if (!hasMachine(name)) {
-        throw new InvalidConfigException("this host declares no group " + name + ". Upgrade it, or delete the group");
+        throw new InvalidConfigException(
+            "this host declares no group " + name + ". Upgrade it, or delete the group");
       }
-      return machines.getOrDefault(name, path -> Objects.requireNonNull(otherMachines).apply(name, path)).apply(state);
+      return machines
+          .getOrDefault(name, path -> Objects.requireNonNull(otherMachines).apply(name, path))
+          .apply(state);
     }
 
     /**
@@ -350,7 +374,9 @@ public final class RaftServer implements RaftService {
 
     /** Like {@link #archive(Function, ArchiverConfig)}, without encryption, in a directory that all hosts share. */
     public Builder archive(Path shared) {
-      return archive(group -> new Archive(ObjectStore.directory(shared.resolve(group)), Optional.empty()), ArchiverConfig.DEFAULT);
+      return archive(
+          group -> new Archive(ObjectStore.directory(shared.resolve(group)), Optional.empty()),
+          ArchiverConfig.DEFAULT);
     }
 
     /**
@@ -455,9 +481,14 @@ public final class RaftServer implements RaftService {
                 .transport(peers)
                 .logStore(open(opened, logStores.apply(directory.resolve("log"))))
                 .snapshotStore(FileSnapshotStore.on(disk, directory.resolve("snapshots")));
-        opened.removeIf(part -> part != dialer && part != own); // The host closes the others, even if it fails.
+        opened.removeIf(
+            part -> part != dialer && part != own); // The host closes the others, even if it fails.
         seeds.forEach(peers::setEndpoint);
-        RaftServer server = open(opened, new RaftServer(this, open(opened, host.start()), dialer, own == null ? () -> {} : own::close));
+        RaftServer server =
+            open(
+                opened,
+                new RaftServer(
+                    this, open(opened, host.start()), dialer, own == null ? () -> {} : own::close));
         server.start();
         return server;
       } catch (RuntimeException | LinkageError e) {

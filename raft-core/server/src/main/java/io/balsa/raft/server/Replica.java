@@ -1,16 +1,16 @@
 package io.balsa.raft.server;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.CompletableFuture;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.NodeId;
-import io.balsa.raft.NodeStatus;
-import java.util.Optional;
 import io.balsa.raft.model.Participation;
-import io.balsa.raft.RaftNode;
-import java.util.function.Supplier;
-
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * A replica of a group on this host. Thread-safe.
@@ -20,7 +20,13 @@ import io.balsa.raft.server.wire.ClusterWire.ReplicaReport;
  * @param closer stops the replica, and closes its state machine. Blocks; idempotent
  * @param leaderSeenAt the last time at which the replica was known to hear a leader, or else the time of its start
  */
-record Replica(GroupId id, Supplier<NodeStatus> statuses, Optional<RaftNode<?>> node, CompletableFuture<Void> stopped, Runnable closer, AtomicLong leaderSeenAt) {
+record Replica(
+    GroupId id,
+    Supplier<NodeStatus> statuses,
+    Optional<RaftNode<?>> node,
+    CompletableFuture<Void> stopped,
+    Runnable closer,
+    AtomicLong leaderSeenAt) {
   NodeStatus status() {
     return statuses.get();
   }
@@ -52,7 +58,14 @@ record Replica(GroupId id, Supplier<NodeStatus> statuses, Optional<RaftNode<?>> 
   CompletableFuture<ReplicaReport> report(CompletableFuture<Boolean> tooLate) {
     ReplicaReport.Builder report = ReplicaReport.newBuilder().setGroup(id.value());
     if (!isRunning()) {
-      return stopped.handle((done, failure) -> report.setFailure(failure == null ? "it is being opened again" : String.valueOf(Hosts.unwrap(failure).getMessage())).build());
+      return stopped.handle(
+          (done, failure) ->
+              report
+                  .setFailure(
+                      failure == null
+                          ? "it is being opened again"
+                          : String.valueOf(Hosts.unwrap(failure).getMessage()))
+                  .build());
     }
     CompletableFuture<Boolean> read =
         node.map(data -> data.readBarrier().handle((index, failure) -> failure == null))

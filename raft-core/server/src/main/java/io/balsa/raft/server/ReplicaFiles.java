@@ -1,18 +1,19 @@
 package io.balsa.raft.server;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import java.util.function.Predicate;
-import io.balsa.raft.model.InvalidConfigException;
+
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.file.disk.Disk;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
-import java.nio.file.Path;
 import java.util.SortedMap;
-import io.balsa.raft.model.StorageException;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** The files of a server that belong to no store. Blocks; used on one thread at a time. */
 final class ReplicaFiles {
@@ -51,9 +52,12 @@ final class ReplicaFiles {
     deleted.keySet().removeAll(running.keySet());
     String kind = server.settings().isWitness ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
-    if (!stored.equals(kind)) { // A witness in the place of a data host would acknowledge commands, and discard them.
+    if (!stored.equals(
+        kind)) { // A witness in the place of a data host would acknowledge commands, and discard
+      // them.
       throw new InvalidConfigException(
-          "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory".formatted(root, stored, kind, server.name()));
+          "%s belongs to a %s, which can't become a %s. Start %s as before, or remove it and add it with an empty directory"
+              .formatted(root, stored, kind, server.name()));
     }
   }
 
@@ -96,26 +100,33 @@ final class ReplicaFiles {
   /** Returns the directory of a state machine, and creates it if necessary. */
   Path state(long group) {
     Path directory = root.resolve("state").resolve(Long.toString(group));
-    return onDisk(() -> {
-      disk.createDirectories(directory);
-      return directory;
-    });
+    return onDisk(
+        () -> {
+          disk.createDirectories(directory);
+          return directory;
+        });
   }
 
   void deleteState(long group) {
     Path state = state(group);
-    delete(onDisk(() -> {
-      superseded.finish(GroupId.of(group), state);
-      return state;
-    }));
+    delete(
+        onDisk(
+            () -> {
+              superseded.finish(GroupId.of(group), state);
+              return state;
+            }));
   }
 
   private void mark(String directory, Map<Long, String> copy, long group, String name) {
     if (!copy.containsKey(group)) {
-      copy.put(group, onDisk(() -> {
-        disk.replace(root.resolve(directory), Long.toString(group), Bytes.utf8(name).toByteArray());
-        return name;
-      }));
+      copy.put(
+          group,
+          onDisk(
+              () -> {
+                disk.replace(
+                    root.resolve(directory), Long.toString(group), Bytes.utf8(name).toByteArray());
+                return name;
+              }));
     }
   }
 
@@ -127,11 +138,13 @@ final class ReplicaFiles {
   }
 
   private void delete(Path path) {
-    var unused = onDisk(() -> {
-      disk.deleteAll(path);
-      disk.force(Objects.requireNonNull(path.getParent()));
-      return path;
-    });
+    var unused =
+        onDisk(
+            () -> {
+              disk.deleteAll(path);
+              disk.force(Objects.requireNonNull(path.getParent()));
+              return path;
+            });
   }
 
   private <T> T onDisk(Step<T> step) {

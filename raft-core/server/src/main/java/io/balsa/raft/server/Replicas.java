@@ -1,37 +1,37 @@
 package io.balsa.raft.server;
+
+import io.balsa.raft.NodeStatus;
+import io.balsa.raft.OfflineLog;
+import io.balsa.raft.RaftHost;
+import io.balsa.raft.RaftNode;
+import io.balsa.raft.RaftWitness;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
+import io.balsa.raft.session.SessionResult;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.DurableStateMachine;
+import io.balsa.raft.spi.RaftRuntime;
+import io.balsa.raft.spi.StateMachine;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import io.balsa.raft.model.Bytes;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import io.balsa.raft.spi.DurableStateMachine;
-import io.balsa.raft.model.EntryId;
 import java.util.function.Function;
-import io.balsa.raft.model.GroupId;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.NodeStatus;
-import io.balsa.raft.model.NodeStoppedException;
-import java.util.Objects;
-import io.balsa.raft.OfflineLog;
-import java.util.Optional;
-import io.balsa.raft.RaftHost;
-import io.balsa.raft.RaftNode;
-import io.balsa.raft.spi.RaftRuntime;
-import io.balsa.raft.RaftWitness;
-import io.balsa.raft.session.SessionResult;
-import io.balsa.raft.session.SessionStateMachine;
-import io.balsa.raft.spi.StateMachine;
-import io.balsa.raft.model.StorageException;
-import java.util.function.Supplier;
-import java.util.TreeMap;
-
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import java.util.concurrent.ConcurrentSkipListMap;
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 
 /** Opens, closes, deletes and recovers the replicas of a host. Changes block, and run on the lane of the {@link HostAgent}. */
 final class Replicas {
@@ -39,7 +39,6 @@ final class Replicas {
 
   /** A replica that has heard no leader for this many election timeouts can be recovered. */
   private static final int LEADERLESS_ELECTIONS = 3;
-
 
   final ReplicaFiles files;
 
@@ -57,7 +56,11 @@ final class Replicas {
 
   interface Listener {
     /** Called before a replica with data starts. */
-    void onOpen(String name, RaftNode<SessionResult<Bytes>> node, StateMachine<Bytes> machine, LongPolls polls);
+    void onOpen(
+        String name,
+        RaftNode<SessionResult<Bytes>> node,
+        StateMachine<Bytes> machine,
+        LongPolls polls);
 
     void onStatusChange();
 
@@ -65,7 +68,12 @@ final class Replicas {
     void onFailure(NodeStoppedException failure);
   }
 
-  Replicas(ServerContext server, Archives archives, RaftRuntime.Lane lane, RaftRuntime.Lane timers, Listener listener) {
+  Replicas(
+      ServerContext server,
+      Archives archives,
+      RaftRuntime.Lane lane,
+      RaftRuntime.Lane timers,
+      Listener listener) {
     this.server = server;
     this.host = server.host();
     this.archives = archives;
@@ -86,7 +94,8 @@ final class Replicas {
     server.metadata().reset();
     RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, first));
     node.onFailure(listener::onFailure);
-    node.onRemoved(() -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
+    node.onRemoved(
+        () -> log.info("{}: this host isn't a part of the cluster at present", server.name()));
     register(id, node::status, node::addListener, Optional.of(node), node.stopped(), node::close);
     node.start();
     metadataNode = Optional.of(node);
@@ -102,12 +111,22 @@ final class Replicas {
     GroupId id = GroupId.of(group.getId());
     Replica replica = open.get(group.getId());
     // A crash between the mark and the first write leaves a replica that has never been used.
-    boolean isUnused = replica == null || (replica.isRunning() && replica.status().term() == 0 && replica.status().membership().voters().isEmpty());
+    boolean isUnused =
+        replica == null
+            || (replica.isRunning()
+                && replica.status().term() == 0
+                && replica.status().membership().voters().isEmpty());
     // Clients find a replica by its name, so the former group of this name must stop first.
-    if (!isUnused || failures.containsKey(group.getId()) || (!files.running.containsKey(group.getId()) && files.running.containsValue(group.getName()))) {
+    if (!isUnused
+        || failures.containsKey(group.getId())
+        || (!files.running.containsKey(group.getId())
+            && files.running.containsValue(group.getName()))) {
       return;
     }
-    Membership first = group.getFirstMembership().isEmpty() ? Membership.NONE : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
+    Membership first =
+        group.getFirstMembership().isEmpty()
+            ? Membership.NONE
+            : Membership.decode(Protobuf.unwrap(group.getFirstMembership()));
     Membership initial = ifFirstVoter(id, first);
     if (replica == null || !initial.voters().isEmpty()) {
       close(group.getId());
@@ -120,21 +139,33 @@ final class Replicas {
   }
 
   private Membership ifFirstVoter(GroupId id, Membership first) {
-    boolean isOwnDirectory = first.directories().getOrDefault(server.settings().self, 0L) == host.identity().directory();
+    boolean isOwnDirectory =
+        first.directories().getOrDefault(server.settings().self, 0L) == host.identity().directory();
     return isOwnDirectory && !host.deletedGroups().contains(id) ? first : Membership.NONE;
   }
 
   private boolean tryRestore(GroupRecord group, Membership first) {
     GroupId id = GroupId.of(group.getId());
-    files.markDeleted(group.getId(), group.getName()); // A restart must not open a part of the data, and a purge must find it.
-    return attempt(group.getId(), group.getName(), "restore", () ->
-        host.useStores(id, (store, snapshots) -> {
-          if (store.open(id).isEmpty()) {
-            files.deleteState(group.getId());
-            snapshots.delete(id);
-            withMachine(group.getId(), group.getName(), machine -> archives.restore(group, first, machine, store, snapshots));
-          }
-        }));
+    files.markDeleted(
+        group.getId(),
+        group.getName()); // A restart must not open a part of the data, and a purge must find it.
+    return attempt(
+        group.getId(),
+        group.getName(),
+        "restore",
+        () ->
+            host.useStores(
+                id,
+                (store, snapshots) -> {
+                  if (store.open(id).isEmpty()) {
+                    files.deleteState(group.getId());
+                    snapshots.delete(id);
+                    withMachine(
+                        group.getId(),
+                        group.getName(),
+                        machine -> archives.restore(group, first, machine, store, snapshots));
+                  }
+                }));
   }
 
   private void tryOpen(long group, String name, Membership initial) {
@@ -160,7 +191,13 @@ final class Replicas {
   private void open(GroupId id, String name, Membership initial) {
     if (server.settings().isWitness) {
       RaftWitness witness = host.openWitness(id, initial);
-      register(id, witness::status, witness::addListener, Optional.empty(), witness.stopped(), witness::close);
+      register(
+          id,
+          witness::status,
+          witness::addListener,
+          Optional.empty(),
+          witness.stopped(),
+          witness::close);
       return;
     }
     if (host.deletedGroups().contains(id)) {
@@ -179,19 +216,31 @@ final class Replicas {
     }
     node.onRemoved(listener::onStatusChange); // A move is no reason for a warning.
     AtomicBoolean isClosed = new AtomicBoolean();
-    register(id, node::status, node::addListener, Optional.of(node), node.stopped(), () -> {
-      node.close();
-      if (!isClosed.getAndSet(true)) {
-        closeMachine(machine);
-      }
-    });
+    register(
+        id,
+        node::status,
+        node::addListener,
+        Optional.of(node),
+        node.stopped(),
+        () -> {
+          node.close();
+          if (!isClosed.getAndSet(true)) {
+            closeMachine(machine);
+          }
+        });
     log.info("{}: opened its replica of {} (g{})", server.name(), name, id.value());
     listener.onOpen(name, node, machine, polls);
     node.start();
     archives.startArchiver(name, node);
   }
 
-  private void register(GroupId id, Supplier<NodeStatus> statuses, Consumer<Consumer<NodeStatus>> addListener, Optional<RaftNode<?>> node, CompletableFuture<Void> stopped, Runnable closer) {
+  private void register(
+      GroupId id,
+      Supplier<NodeStatus> statuses,
+      Consumer<Consumer<NodeStatus>> addListener,
+      Optional<RaftNode<?>> node,
+      CompletableFuture<Void> stopped,
+      Runnable closer) {
     AtomicLong leaderSeenAt = new AtomicLong(server.runtime().nanoTime());
     AtomicBoolean hadLeader = new AtomicBoolean();
     open.put(id.value(), new Replica(id, statuses, node, stopped, closer, leaderSeenAt));
@@ -205,29 +254,39 @@ final class Replicas {
   }
 
   /** See {@link RaftServer#whyNotReady}. Thread-safe. */
-Optional<String> whyNotReady(Metadata metadata) {
-if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
-return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
-}
-for (GroupRecord group : metadata.live()) {
-Replica replica = open.get(group.getId());
-      boolean stillVotes = replica != null && group.getHoldersList().contains(server.name()) && replica.status().committedMembership().isVoter(server.settings().self);
+  Optional<String> whyNotReady(Metadata metadata) {
+    if (metadata.host(server.name()).getDirectory() != host.identity().directory()) {
+      return Optional.of("it hasn't joined a cluster; see RaftAdmin.bootstrap and addHost");
+    }
+    for (GroupRecord group : metadata.live()) {
+      Replica replica = open.get(group.getId());
+      boolean stillVotes =
+          replica != null
+              && group.getHoldersList().contains(server.name())
+              && replica.status().committedMembership().isVoter(server.settings().self);
       if (!isReady(group) && (stillVotes || group.getPlacesList().contains(server.name()))) {
-return Optional.of("its replica of " + group.getName() + " has no leader, or hasn't caught up");
-}
-}
-return Optional.empty();
-}
+        return Optional.of(
+            "its replica of " + group.getName() + " has no leader, or hasn't caught up");
+      }
+    }
+    return Optional.empty();
+  }
 
-private boolean isReady(GroupRecord group) {
+  private boolean isReady(GroupRecord group) {
     Replica replica = open.get(group.getId());
-    return replica != null && replica.isRunning() && replica.status().leader().isPresent() && !replica.isBlank() && replica.status().committedMembership().isVoter(server.settings().self);
+    return replica != null
+        && replica.isRunning()
+        && replica.status().leader().isPresent()
+        && !replica.isBlank()
+        && replica.status().committedMembership().isVoter(server.settings().self);
   }
 
   /** Returns whether a group is gone for good, or has arrived at its places, as far as this host can see. */
   private boolean isHealthy(GroupRecord group) {
     return group.getState() == GroupRecord.State.PURGED
-        || (group.getState() == GroupRecord.State.LIVE && Metadata.isSettled(group) && (isReady(group) || !group.getPlacesList().contains(server.name())));
+        || (group.getState() == GroupRecord.State.LIVE
+            && Metadata.isSettled(group)
+            && (isReady(group) || !group.getPlacesList().contains(server.name())));
   }
 
   /** Stops a replica, and keeps its data. */
@@ -258,7 +317,10 @@ private boolean isReady(GroupRecord group) {
    */
   void deleteIfNotAfter(GroupRecord group) {
     Replica replica = open.get(group.getId());
-    BooleanSupplier isNeeded = () -> replica != null && GroupTags.of(replica.status().membership()).getGeneration() > group.getSettled();
+    BooleanSupplier isNeeded =
+        () ->
+            replica != null
+                && GroupTags.of(replica.status().membership()).getGeneration() > group.getSettled();
     if (isNeeded.getAsBoolean()) {
       return;
     }
@@ -273,15 +335,35 @@ private boolean isReady(GroupRecord group) {
   /** Makes a replica the only voter of its group, in a new timeline, and in an epoch after its own and the known one. */
   void recover(long group, long epoch, long knownEpoch) {
     Replica replica = requireLeaderless(group, epoch);
-    String name = group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
-    log.warn("{}: becoming the only voter of {}, as an administrator has requested", server.name(), name);
+    String name =
+        group == Metadata.GROUP ? Metadata.NAME : Objects.requireNonNull(files.running.get(group));
+    log.warn(
+        "{}: becoming the only voter of {}, as an administrator has requested",
+        server.name(),
+        name);
     close(group);
     String timeline = "g" + ServerContext.newGroupId(server.runtime());
-    Function<Membership, Membership.Data> data = old -> GroupTags.data(GroupTags.branch(GroupTags.of(old), timeline, replica.status().lastIndex()));
+    Function<Membership, Membership.Data> data =
+        old ->
+            GroupTags.data(
+                GroupTags.branch(GroupTags.of(old), timeline, replica.status().lastIndex()));
     Consumer<StateMachine<?>> recovery =
         machine -> {
-          Optional<EntryId> applied = machine instanceof DurableStateMachine<?> durable ? Optional.of(durable.lastApplied()) : Optional.empty();
-          host.useStores(replica.id(), (store, snapshots) -> OfflineLog.makeOnlyVoter(store, snapshots, replica.id(), server.settings().self, applied, data, knownEpoch));
+          Optional<EntryId> applied =
+              machine instanceof DurableStateMachine<?> durable
+                  ? Optional.of(durable.lastApplied())
+                  : Optional.empty();
+          host.useStores(
+              replica.id(),
+              (store, snapshots) ->
+                  OfflineLog.makeOnlyVoter(
+                      store,
+                      snapshots,
+                      replica.id(),
+                      server.settings().self,
+                      applied,
+                      data,
+                      knownEpoch));
         };
     try {
       if (group == Metadata.GROUP) {
@@ -313,11 +395,14 @@ private boolean isReady(GroupRecord group) {
   private Replica requireLeaderless(long group, long epoch) {
     Replica replica = open.get(group);
     if (replica == null || !replica.isRunning() || replica.isBlank() || replica.epoch() != epoch) {
-      throw new IllegalStateException(server.name() + " has no running replica of g" + group + " in epoch " + epoch);
+      throw new IllegalStateException(
+          server.name() + " has no running replica of g" + group + " in epoch " + epoch);
     }
     long silence = server.runtime().nanoTime() - replica.leaderSeenAt().get();
-    if (replica.status().leader().isPresent() || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
-      throw new IllegalStateException(server.name() + " has recently started, or heard a leader of g" + group);
+    if (replica.status().leader().isPresent()
+        || silence < server.electionTimeouts(LEADERLESS_ELECTIONS).toNanos()) {
+      throw new IllegalStateException(
+          server.name() + " has recently started, or heard a leader of g" + group);
     }
     return replica;
   }

@@ -31,7 +31,7 @@ public final class ReplicatedLocks {
   private static final Duration DEFAULT_TTL = Duration.ofSeconds(15);
 
   final LockClient client;
-  
+
   private final Duration ttl;
 
   ReplicatedLocks(RaftGroup group) {
@@ -43,7 +43,7 @@ public final class ReplicatedLocks {
       throw new InvalidConfigException("the TTL of locks must be 100 ms to 1 day, but was " + ttl);
     }
     this.client = client;
-    
+
     this.ttl = ttl;
   }
 
@@ -117,10 +117,7 @@ public final class ReplicatedLocks {
   public LeaderElection elect(String name, String candidate, Consumer<LockHold> onElected) {
     LeaderElection election =
         new LeaderElection(
-            name,
-            client,
-            () -> request(name, 1, candidate, LockHold.NO_TIMEOUT),
-            onElected);
+            name, client, () -> request(name, 1, candidate, LockHold.NO_TIMEOUT), onElected);
     election.campaign();
     return election;
   }
@@ -148,12 +145,10 @@ public final class ReplicatedLocks {
           "a name or candidate has %s characters, but at most %s are allowed"
               .formatted(chars, LockMachine.TEXT_CHARS_MAX));
     }
-    
+
     return client.request(
         Request.newBuilder().setName(name).setPermits(permits).setCandidate(candidate),
         ttl,
         timeout);
   }
-
-  
 }

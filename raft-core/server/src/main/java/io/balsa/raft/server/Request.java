@@ -1,10 +1,10 @@
 package io.balsa.raft.server;
-import io.balsa.raft.model.Bytes;
-import java.time.Duration;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
 import io.balsa.raft.spi.Transport.ClientHandler;
+import java.time.Duration;
 
 /**
  * A client's request.
@@ -13,7 +13,8 @@ import io.balsa.raft.spi.Transport.ClientHandler;
  * @param seenIndex the last entry whose effect the client has seen; only for {@link Kind#LOCAL}
  * @param patience how long a query waits while its result equals {@code known}
  */
-record Request(Kind kind, String group, long seenIndex, Bytes body, Duration patience, Bytes known) {
+record Request(
+    Kind kind, String group, long seenIndex, Bytes body, Duration patience, Bytes known) {
   /** Leaves room for the other fields of a request or a response. */
   static final int BODY_BYTES_MAX = ClientHandler.BYTES_MAX - 256;
 
@@ -39,6 +40,12 @@ record Request(Kind kind, String group, long seenIndex, Bytes body, Duration pat
   }
 
   static Request of(WireRequest wire) {
-    return new Request(wire.getKind(), wire.getGroup(), wire.getSeenIndex(), Protobuf.unwrap(wire.getBody()), Duration.ofNanos(wire.getWaitNanos()), Protobuf.unwrap(wire.getKnown()));
+    return new Request(
+        wire.getKind(),
+        wire.getGroup(),
+        wire.getSeenIndex(),
+        Protobuf.unwrap(wire.getBody()),
+        Duration.ofNanos(wire.getWaitNanos()),
+        Protobuf.unwrap(wire.getKnown()));
   }
 }

@@ -1,12 +1,12 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.Outcome;
-import io.balsa.raft.server.wire.ClientWire.Rank;
-import io.balsa.raft.server.wire.ClientWire.Rejection;
-import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.wire.ClientWire.Rank;
+import io.balsa.raft.server.wire.ClientWire.Rejection;
+import io.balsa.raft.server.wire.ClientWire.WireResponse;
 import java.util.Optional;
 import java.util.function.Function;
 

@@ -1,10 +1,10 @@
 package io.balsa.raft.server;
 
 import io.balsa.raft.Outcome;
-import io.balsa.raft.server.wire.ClientWire.Kind;
-import io.balsa.raft.server.wire.ClientWire.Rank;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.server.wire.ClientWire.Kind;
+import io.balsa.raft.server.wire.ClientWire.Rank;
 import io.balsa.raft.spi.RaftRuntime;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -49,7 +49,9 @@ final class Route {
   }
 
   /** Makes one attempt. The future never fails. */
-  CompletableFuture<Outcome<Bytes>> send(Request unsent) { Kind kind = unsent.kind(); if (unsent.body().size() + unsent.known().size() > Request.BODY_BYTES_MAX) {
+  CompletableFuture<Outcome<Bytes>> send(Request unsent) {
+    Kind kind = unsent.kind();
+    if (unsent.body().size() + unsent.known().size() > Request.BODY_BYTES_MAX) {
       return CompletableFuture.completedFuture(Response.rejected(RejectReason.TOO_LARGE));
     }
     String host;
@@ -60,7 +62,7 @@ final class Route {
         return CompletableFuture.completedFuture(Response.rejected(RejectReason.NO_LEADER));
       }
       host = kind == Kind.LOCAL ? hosts.localReplicaOf(group).orElse(target) : target;
-request = unsent.after(seenIndex);
+      request = unsent.after(seenIndex);
     }
     CompletableFuture<Outcome<Bytes>> attempt =
         hosts
@@ -166,13 +168,13 @@ request = unsent.after(seenIndex);
   }
 
   private static String describe(Response response) {
-if (response.cluster() == 0) {
-return "belongs to no cluster; see RaftAdmin.bootstrap and addHost";
-}
-return response.rank() == Rank.ABSENT ? "has no replica" : "knows no leader";
-}
+    if (response.cluster() == 0) {
+      return "belongs to no cluster; see RaftAdmin.bootstrap and addHost";
+    }
+    return response.rank() == Rank.ABSENT ? "has no replica" : "knows no leader";
+  }
 
-/** Adds the last problem with each host to an exception, as its cause. */
+  /** Adds the last problem with each host to an exception, as its cause. */
   synchronized Throwable explain(Throwable failure) {
     return problems.isEmpty()
         ? failure

@@ -1,8 +1,9 @@
 package io.balsa.raft.server;
-import java.util.ArrayList;
+
 import io.balsa.raft.model.InvalidConfigException;
-import java.util.List;
 import io.balsa.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -20,10 +21,14 @@ record Seeds(List<String> endpoints, SortedMap<NodeId, String> named) {
       int separator = seed.indexOf('=');
       String endpoint = seed.substring(separator + 1).trim();
       if (endpoint.isEmpty() || separator == 0) {
-        throw new InvalidConfigException("seeds must look like n1=a:7000,n2=b:7000, but are '" + text + "'");
+        throw new InvalidConfigException(
+            "seeds must look like n1=a:7000,n2=b:7000, but are '" + text + "'");
       }
       endpoints.add(endpoint);
-      String earlier = separator < 0 ? null : named.put(NodeId.of(seed.substring(0, separator).trim()), endpoint);
+      String earlier =
+          separator < 0
+              ? null
+              : named.put(NodeId.of(seed.substring(0, separator).trim()), endpoint);
       if (earlier != null && !earlier.equals(endpoint)) {
         throw new InvalidConfigException("a name has two endpoints in the seeds '" + text + "'");
       }
@@ -35,7 +40,8 @@ record Seeds(List<String> endpoints, SortedMap<NodeId, String> named) {
   static SortedMap<NodeId, String> parseNamed(String text) {
     Seeds seeds = parse(text);
     if (!seeds.named.values().containsAll(seeds.endpoints)) {
-      throw new InvalidConfigException("a server needs the name of each host, as in n1=a:7000, but has '" + text + "'");
+      throw new InvalidConfigException(
+          "a server needs the name of each host, as in n1=a:7000, but has '" + text + "'");
     }
     return seeds.named;
   }

@@ -1,7 +1,8 @@
 package io.balsa.raft.server;
-import java.time.Duration;
+
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 
 /** The parts of a server that its components share. */
 record ServerContext(RaftServer.Builder settings, RaftHost host, MetadataMachine metadata) {

@@ -1,8 +1,8 @@
 package io.balsa.raft.server;
 
+import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.wire.ClientWire.WireSessionLimits;
 import io.balsa.raft.server.wire.ClientWire.WireSessionResult;
-import io.balsa.raft.model.Bytes;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import java.time.Duration;
@@ -40,8 +40,7 @@ final class SessionCodec {
     long time = wire.getLogTimeNanos();
     SessionResult<Bytes> result =
         switch (wire.getResultCase()) {
-          case APPLIED ->
-              new SessionResult.Applied<>(time, Protobuf.unwrap(wire.getApplied()));
+          case APPLIED -> new SessionResult.Applied<>(time, Protobuf.unwrap(wire.getApplied()));
           case REFUSED -> new SessionResult.Refused<>(time, wire.getRefused());
           case SESSION_UPDATED ->
               new SessionResult.SessionUpdated<>(time, wire.getSessionUpdated());

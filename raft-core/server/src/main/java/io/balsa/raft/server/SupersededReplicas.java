@@ -1,7 +1,5 @@
 package io.balsa.raft.server;
 
-import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
-import java.util.function.Predicate;
 import io.balsa.raft.file.FileLogStore;
 import io.balsa.raft.file.FileSnapshotStore;
 import io.balsa.raft.file.disk.Disk;
@@ -12,6 +10,7 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.SnapshotStore;
@@ -20,6 +19,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +37,8 @@ final class SupersededReplicas {
   private final Path root;
   private final Predicate<GroupRecord> isHealthy;
 
-    private SupersededReplicas(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
+  private SupersededReplicas(
+      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) {
     this.server = server;
     this.lane = lane;
     this.isHealthy = isHealthy;
@@ -46,7 +47,9 @@ final class SupersededReplicas {
   }
 
   /** Starts the retention of the existing copies again. A wrong wall clock therefore can't shorten it. */
-  static SupersededReplicas open(ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy) throws IOException {
+  static SupersededReplicas open(
+      ServerContext server, RaftRuntime.Lane lane, Predicate<GroupRecord> isHealthy)
+      throws IOException {
     SupersededReplicas copies = new SupersededReplicas(server, lane, isHealthy);
     copies.disk.createDirectories(copies.root);
     copies.disk.list(copies.root).forEach(name -> copies.deleteLater(copies.root.resolve(name)));
@@ -82,7 +85,12 @@ final class SupersededReplicas {
     Path finished = root.resolve(group + "-" + server.runtime().currentTimeMillis());
     disk.rename(copy, finished);
     disk.force(root);
-    log.warn("{}: keeps its former replica of {} in {} for {}", server.name(), group, finished, server.settings().retention);
+    log.warn(
+        "{}: keeps its former replica of {} in {} for {}",
+        server.name(),
+        group,
+        finished,
+        server.settings().retention);
     deleteLater(finished);
   }
 
@@ -94,15 +102,24 @@ final class SupersededReplicas {
     RestoredState stored = source.open(group);
     var unused = target.open(group);
     long batch = 1;
-    target.persist(List.of(new PersistBatch(group, batch, Optional.of(stored.hardState()), Optional.of(stored.base()), List.of())));
+    target.persist(
+        List.of(
+            new PersistBatch(
+                group,
+                batch,
+                Optional.of(stored.hardState()),
+                Optional.of(stored.base()),
+                List.of())));
     for (long next = stored.base().index() + 1; next <= stored.lastIndex(); ) {
       List<Entry> entries = source.read(group, next, stored.lastIndex() + 1, CHUNK_BYTES);
-      target.persist(List.of(new PersistBatch(group, ++batch, Optional.empty(), Optional.empty(), entries)));
+      target.persist(
+          List.of(new PersistBatch(group, ++batch, Optional.empty(), Optional.empty(), entries)));
       next += entries.size();
     }
   }
 
-  private static void copySnapshot(GroupId group, SnapshotStore source, SnapshotStore target) throws IOException {
+  private static void copySnapshot(GroupId group, SnapshotStore source, SnapshotStore target)
+      throws IOException {
     SnapshotMeta meta = source.latest(group).orElse(null);
     if (meta == null) {
       return;
@@ -126,7 +143,8 @@ final class SupersededReplicas {
         server.settings().retention,
         () -> {
           try {
-            if (server.metadata().state().groups().values().stream().anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
+            if (server.metadata().state().groups().values().stream()
+                .anyMatch(group -> isCopyOf(group, copy) && isHealthy.test(group))) {
               disk.deleteAll(copy);
             } else {
               deleteLater(copy);

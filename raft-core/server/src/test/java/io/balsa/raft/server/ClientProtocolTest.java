@@ -44,7 +44,14 @@ final class ClientProtocolTest {
 
     @Override
     public void run() {
-      Request request = new Request(Kind.LOCAL, "group", 7, Bytes.utf8("query"), Duration.ofSeconds(1), Bytes.utf8("known"));
+      Request request =
+          new Request(
+              Kind.LOCAL,
+              "group",
+              7,
+              Bytes.utf8("query"),
+              Duration.ofSeconds(1),
+              Bytes.utf8("known"));
       SessionResult<Bytes> result = new SessionResult.Applied<>(3, Bytes.ofLong(4));
       Bytes body = SessionCodec.encode(result);
       var committed = new Outcome.Committed<>(new EntryId(1, 2), body);
@@ -117,9 +124,7 @@ final class ClientProtocolTest {
 
     Bytes newResult = Protobuf.encode(WireSessionResult.newBuilder().setUnknownFields(NEW_FIELD));
     Outcome<SessionResult<Bytes>> outcome =
-        Response.map(
-            new Outcome.Committed<>(EntryId.ZERO, newResult),
-            SessionCodec::decode);
+        Response.map(new Outcome.Committed<>(EntryId.ZERO, newResult), SessionCodec::decode);
     assertThat(outcome).isInstanceOf(Outcome.Unknown.class);
   }
 
@@ -135,7 +140,8 @@ final class ClientProtocolTest {
   }
 
   private static Outcome<Bytes> send(MemoryNetwork network, WireRequest.Builder request) {
-    return Response.decode(network.dialer().request("a", Protobuf.encode(request), Duration.ofMinutes(1)).join())
+    return Response.decode(
+            network.dialer().request("a", Protobuf.encode(request), Duration.ofMinutes(1)).join())
         .outcome();
   }
 
@@ -150,7 +156,10 @@ final class ClientProtocolTest {
   void decodingSharesThePayloadAndOtherFieldsFitIntoTheReserve() {
     Bytes body = Bytes.wrap(new byte[Request.BODY_BYTES_MAX]);
     EntryId last = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
-    Bytes request = new Request(Kind.LOCAL, "g".repeat(64), Long.MAX_VALUE, body, Duration.ofNanos(-1), Bytes.EMPTY).encode(-1);
+    Bytes request =
+        new Request(
+                Kind.LOCAL, "g".repeat(64), Long.MAX_VALUE, body, Duration.ofNanos(-1), Bytes.EMPTY)
+            .encode(-1);
     Bytes response = new Response(Rank.LEADER, -1, new Outcome.Committed<>(last, body)).encode();
 
     assertThat(Math.max(request.size(), response.size()))

@@ -32,8 +32,10 @@ final class RaftMetersTest {
 
       assertThat(registry.get("balsa.raft.proposals").tag("group", "balsa.locks").timers())
           .anyMatch(timer -> timer.count() > 0);
-      assertThat(registry.get("balsa.raft.applied.index").tag("node", "b").gauge().value()).isPositive();
-      assertThat(registry.get("balsa.raft.follower.lag").tag("peer", "b").gauge().value()).isNotNegative();
+      assertThat(registry.get("balsa.raft.applied.index").tag("node", "b").gauge().value())
+          .isPositive();
+      assertThat(registry.get("balsa.raft.follower.lag").tag("peer", "b").gauge().value())
+          .isNotNegative();
     }
     assertThat(registry.find("balsa.raft.applied.index").gauges()).isEmpty();
   }

@@ -28,14 +28,18 @@ public final class NettyNetwork implements Transport.Network {
 
   /** Returns a network for a client, which encrypts all connections and presents its certificate. */
   public static NettyNetwork tls(TlsContexts contexts) {
-    return new NettyNetwork(Optional.of(contexts), transport -> {
-throw new InvalidConfigException("a server with TLS needs a PeerIdentity: call NettyNetwork.tls(contexts, hosts)");
-});
+    return new NettyNetwork(
+        Optional.of(contexts),
+        transport -> {
+          throw new InvalidConfigException(
+              "a server with TLS needs a PeerIdentity: call NettyNetwork.tls(contexts, hosts)");
+        });
   }
 
   /** Like {@link #tls(TlsContexts)}, for a server. {@code hosts} keeps the certificate of a client from acting as a host. */
   public static NettyNetwork tls(TlsContexts contexts, PeerIdentity hosts) {
-    return new NettyNetwork(Optional.of(contexts), transport -> transport.tls(contexts).peerIdentity(hosts));
+    return new NettyNetwork(
+        Optional.of(contexts), transport -> transport.tls(contexts).peerIdentity(hosts));
   }
 
   /** Returns this network with further settings for a server, such as {@code transport -> transport.bind("0.0.0.0:7000")}. */
@@ -45,7 +49,12 @@ throw new InvalidConfigException("a server with TLS needs a PeerIdentity: call N
 
   @Override
   public NettyNetwork forClient(Path certificate, Path key, Path trustedAuthorities) {
-    return tls(ReloadingTls.load(TlsSettings.builder().certificate(certificate, key).trustedAuthorities(trustedAuthorities).build()));
+    return tls(
+        ReloadingTls.load(
+            TlsSettings.builder()
+                .certificate(certificate, key)
+                .trustedAuthorities(trustedAuthorities)
+                .build()));
   }
 
   @Override

@@ -36,7 +36,7 @@ final class ClientConnectionTest {
 
   private final NettyTransportBuilder builder =
       NettyTransport.builder(A).bind(new InetSocketAddress("127.0.0.1", 0));
-  private final Transport.Dialer  dialer = new NettyNetwork().dialer();
+  private final Transport.Dialer dialer = new NettyNetwork().dialer();
 
   @SuppressWarnings("NullAway.Init") // Each test calls start.
   private NettyTransport host;
@@ -53,11 +53,11 @@ final class ClientConnectionTest {
     return host;
   }
 
-  private CompletableFuture<Bytes> send(Transport.Dialer  from, Bytes request) {
+  private CompletableFuture<Bytes> send(Transport.Dialer from, Bytes request) {
     return from.request(host.endpoint(A).orElseThrow(), request, Duration.ofSeconds(30));
   }
 
-  private void assertUnsent(Transport.Dialer  from, Bytes request, String why) {
+  private void assertUnsent(Transport.Dialer from, Bytes request, String why) {
     assertThatThrownBy(send(from, request)::join)
         .hasCauseInstanceOf(ConnectException.class)
         .hasMessageContaining(why);
@@ -105,7 +105,7 @@ final class ClientConnectionTest {
     builder.clientsMax(1);
     start().serveClients(ECHO);
     assertThat(send(dialer, Bytes.EMPTY).join()).isEqualTo(Bytes.EMPTY);
-    try (Transport.Dialer  second = new NettyNetwork().dialer()) {
+    try (Transport.Dialer second = new NettyNetwork().dialer()) {
       assertUnsent(second, HI, "clientsMax");
     }
   }
@@ -167,7 +167,7 @@ final class ClientConnectionTest {
             (client, request) ->
                 CompletableFuture.completedFuture(
                     Bytes.utf8(client.flatMap(CertificateNames::commonName).orElse("nobody"))));
-    try (Transport.Dialer  app =
+    try (Transport.Dialer app =
         NettyNetwork.tls(ReloadingTls.load(ca.settings(ca.issue("app")).build())).dialer()) {
       assertThat(send(app, HI).join().toUtf8()).isEqualTo("app");
     }

@@ -57,7 +57,10 @@ public final class LockServer {
             return dialer::request;
           }
         };
-    return RaftClient.builder(String.join(",", endpoints)).network(network).timeout(Startup.PATIENCE).connect();
+    return RaftClient.builder(String.join(",", endpoints))
+        .network(network)
+        .timeout(Startup.PATIENCE)
+        .connect();
   }
 
   /** Starts the members, and makes a cluster of them. */
@@ -68,7 +71,10 @@ public final class LockServer {
       ports.put(endpoint(member), FreePorts.HOST + ":" + member.peerPort());
     }
     try (Dialer dialer = new NettyNetwork().dialer();
-        RaftClient client = connect(ports.keySet(), (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout))) {
+        RaftClient client =
+            connect(
+                ports.keySet(),
+                (to, body, timeout) -> dialer.request(ports.getOrDefault(to, to), body, timeout))) {
       client.admin().bootstrap();
     }
     cluster.awaitReady(cluster.members());
@@ -109,17 +115,19 @@ public final class LockServer {
             .config(RaftConfig.builder().snapshotEveryEntries(600).keepEntries(150).build())
             .sessionTtl(TTL)
             .allowAdministration(certificate -> true)
-            .onOpen((locks, node) -> { // the only group
-              node.addListener(status -> isLeader.set(status.isLeader()));
-              node.onFailure(failure -> System.exit(1));
-            })
+            .onOpen(
+                (locks, node) -> { // the only group
+                  node.addListener(status -> isLeader.set(status.isLeader()));
+                  node.onFailure(failure -> System.exit(1));
+                })
             .start();
     var unused = server.stopped().exceptionallyAsync(LockServer::exit);
     Runtime.getRuntime().addShutdownHook(new Thread(server::close));
 
     URI url = URI.create(flag(args, "--listen-client-urls="));
     HttpServer http = HttpServer.create(new InetSocketAddress(url.getHost(), url.getPort()), 0);
-    http.createContext("/health", call -> respond(call, server.whyNotReady().isEmpty() && grantsLock(server)));
+    http.createContext(
+        "/health", call -> respond(call, server.whyNotReady().isEmpty() && grantsLock(server)));
     http.createContext("/leader", call -> respond(call, isLeader.get()));
     http.setExecutor(Executors.newCachedThreadPool());
     http.start();
@@ -131,7 +139,8 @@ public final class LockServer {
   }
 
   private static boolean grantsLock(RaftServer server) {
-    Optional<LockHold> hold = server.locks().withTtl(TTL).tryAcquire("probe-" + UUID.randomUUID(), Duration.ZERO).join();
+    Optional<LockHold> hold =
+        server.locks().withTtl(TTL).tryAcquire("probe-" + UUID.randomUUID(), Duration.ZERO).join();
     hold.ifPresent(LockHold::close);
     return hold.isPresent();
   }

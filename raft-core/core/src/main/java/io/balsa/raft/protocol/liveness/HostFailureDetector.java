@@ -83,7 +83,8 @@ public final class HostFailureDetector {
   /** Returns whether the peer has restarted, or may have. If so, all groups that depend on the peer must wake. */
   public boolean onHeartbeat(NodeId from, HostHeartbeat heartbeat, long now) {
     Peer peer = monitored(from, now);
-    boolean restarted = peer.startId == 0 ? peer.reportedSilent : peer.startId != heartbeat.startId();
+    boolean restarted =
+        peer.startId == 0 ? peer.reportedSilent : peer.startId != heartbeat.startId();
     peer.startId = heartbeat.startId();
     peer.silentTicks = 0;
     peer.reportedSilent = false;

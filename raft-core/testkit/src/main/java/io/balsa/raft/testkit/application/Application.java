@@ -60,8 +60,6 @@ public final class Application {
     }
   }
 
-  
-
   private void add(BiFunction<Group, NodeId, Replica<?>> newReplica) {
     List<NodeId> members = new ArrayList<>(ids);
     while (members.size() > REPLICAS) {

@@ -69,7 +69,8 @@ final class Administrator {
     if (site.wanted.isEmpty()) {
       client.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint));
     } else {
-      rollOut(site.hosts.stream().filter(each -> each == host || site.wanted.contains(each)).toList());
+      rollOut(
+          site.hosts.stream().filter(each -> each == host || site.wanted.contains(each)).toList());
     }
   }
 
@@ -94,7 +95,10 @@ final class Administrator {
   /** Moves only one host, so that the others can still find each other. */
   private void moveHost() {
     Host host = center.pick(site.hosts);
-    if (site.wanted.isEmpty() && site.damage.toleratesLoss() && mistakes.isInPlace(host) && site.hosts.stream().allMatch(each -> each.endpoint.equals(each.toString()))) {
+    if (site.wanted.isEmpty()
+        && site.damage.toleratesLoss()
+        && mistakes.isInPlace(host)
+        && site.hosts.stream().allMatch(each -> each.endpoint.equals(each.toString()))) {
       host.moveTo(host + "x");
       site.damage.onLoss(host.name);
       client.attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint));
@@ -116,14 +120,43 @@ final class Administrator {
 
   /** Lets a follower of a group learn of each change long after the group has carried it out. */
   private void delayMetadata(ClusterStatus status) {
-    Optional<String> leader = status.groups().stream().filter(group -> group.name().equals("balsa.metadata")).findAny().flatMap(ClusterStatus.Group::leader);
-    List<String> places = status.groups().stream().filter(group -> !group.isDeleted() && GroupCalls.NAMES.contains(group.name()) && !group.leader().equals(leader)).findAny().map(ClusterStatus.Group::places).orElse(List.of());
-    leader.map(site::host).ifPresent(from -> places.stream().skip(1).map(site::host).filter(to -> to != from).limit(1)
-        .forEach(to -> center.network.delay(new Link(from.address, to.address), 2 * World.SECOND, 3 * World.SECOND)));
+    Optional<String> leader =
+        status.groups().stream()
+            .filter(group -> group.name().equals("balsa.metadata"))
+            .findAny()
+            .flatMap(ClusterStatus.Group::leader);
+    List<String> places =
+        status.groups().stream()
+            .filter(
+                group ->
+                    !group.isDeleted()
+                        && GroupCalls.NAMES.contains(group.name())
+                        && !group.leader().equals(leader))
+            .findAny()
+            .map(ClusterStatus.Group::places)
+            .orElse(List.of());
+    leader
+        .map(site::host)
+        .ifPresent(
+            from ->
+                places.stream()
+                    .skip(1)
+                    .map(site::host)
+                    .filter(to -> to != from)
+                    .limit(1)
+                    .forEach(
+                        to ->
+                            center.network.delay(
+                                new Link(from.address, to.address),
+                                2 * World.SECOND,
+                                3 * World.SECOND)));
   }
 
   private void setReplicas(int count) {
-    site.damage.risk(() -> !Client.isUnknown(client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
+    site.damage.risk(
+        () ->
+            !Client.isUnknown(
+                client.attempt("replicas " + count, admin -> admin.setReplicas(count))));
   }
 
   private void changeGroup() {
@@ -135,14 +168,22 @@ final class Administrator {
       case 0 -> site.groups.undelete(client, name);
       case 1, 2 -> site.groups.create(client, name);
       case 3 -> site.groups.restore(client, name, Instant.MAX);
-      default -> site.groups.restore(client, name, Instant.ofEpochMilli(client.process.currentTimeMillis() - center.random.nextInt(5_000)));
+      default ->
+          site.groups.restore(
+              client,
+              name,
+              Instant.ofEpochMilli(
+                  client.process.currentTimeMillis() - center.random.nextInt(5_000)));
     }
   }
 
   /** Upgrades some hosts, or the present ones. The others can be added with the old version. */
   private void upgrade() {
     site.release = 2;
-    List<Host> hosts = center.oneIn(2) ? center.some(site.hosts) : client.status().hosts().stream().map(host -> site.host(host.name())).toList();
+    List<Host> hosts =
+        center.oneIn(2)
+            ? center.some(site.hosts)
+            : client.status().hosts().stream().map(host -> site.host(host.name())).toList();
     for (Host host : hosts) {
       if (host.version < site.release) {
         host.version = site.release;
@@ -160,7 +201,9 @@ final class Administrator {
     if (center.oneIn(2) && site.wanted.isEmpty()) {
       site.hasRepeatedBootstrap = true;
       Client script = new Client(center, site, "script");
-      CompletableFuture<String> done = CompletableFuture.supplyAsync(() -> script.attempt("bootstrap", RaftAdmin::bootstrap), script.process::spawn);
+      CompletableFuture<String> done =
+          CompletableFuture.supplyAsync(
+              () -> script.attempt("bootstrap", RaftAdmin::bootstrap), script.process::spawn);
       center.world.join(done);
       script.process.crash();
     } else {
@@ -182,11 +225,15 @@ final class Administrator {
     List<Host> named = center.some(site.hosts);
     List<String> others = new ArrayList<>(List.of(client.process.host()));
     if (center.oneIn(2)) {
-      site.hosts.stream().filter(host -> !named.contains(host)).forEach(host -> others.add(host.address));
+      site.hosts.stream()
+          .filter(host -> !named.contains(host))
+          .forEach(host -> others.add(host.address));
     }
     if (site.damage.recoveries < 2) {
       site.damage.maySplit = true;
-      center.network.cut(LinkSets.between(others, named.stream().map(host -> host.address).toList()), center.random.nextLong(25 * World.SECOND));
+      center.network.cut(
+          LinkSets.between(others, named.stream().map(host -> host.address).toList()),
+          center.random.nextLong(25 * World.SECOND));
       client.recover(named.stream().map(host -> host.name).toList());
     }
   }

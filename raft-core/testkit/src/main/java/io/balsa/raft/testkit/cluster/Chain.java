@@ -26,7 +26,8 @@ final class Chain {
   }
 
   Chain then(Command command) {
-    return new Chain(this, command, new SplittableRandom(hash + command.number()).nextLong(), length + 1);
+    return new Chain(
+        this, command, new SplittableRandom(hash + command.number()).nextLong(), length + 1);
   }
 
   boolean startsWith(Chain prefix) {

@@ -35,7 +35,6 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   /** Whether the replica was a voter in the newest membership of any replica when it was closed. */
   boolean wasNeeded;
 
-  
   private final SimProcess process;
   private final int version;
 
@@ -99,7 +98,11 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   @Override
   public Bytes query(Bytes query) {
     process.checkAlive();
-    return Bytes.wrap(ByteBuffer.allocate(16).putLong(chain.hash).putLong(histories.eraOf(this, 0).number).array());
+    return Bytes.wrap(
+        ByteBuffer.allocate(16)
+            .putLong(chain.hash)
+            .putLong(histories.eraOf(this, 0).number)
+            .array());
   }
 
   @Override

@@ -26,7 +26,12 @@ final class Client {
     this.center = center;
     this.site = site;
     process = center.world.newProcess(site.name + name);
-    raft = RaftClient.builder(Site.seeds(center.oneIn(2) ? site.first : site.hosts)).network(new SimEndpoints(center.network, process)).runtime(process).timeout(TIMEOUT).connect();
+    raft =
+        RaftClient.builder(Site.seeds(center.oneIn(2) ? site.first : site.hosts))
+            .network(new SimEndpoints(center.network, process))
+            .runtime(process)
+            .timeout(TIMEOUT)
+            .connect();
   }
 
   /** Mistakes begin only after this, because no client can tell that the first cluster that it meets is the wrong one. */
@@ -67,7 +72,10 @@ final class Client {
   ClusterStatus status() {
     long askedAt = center.world.now();
     ClusterStatus status = raft.admin().status();
-    center.check(status.cluster() == 0 || status.cluster() == site.cluster, "OwnCluster", () -> process + " shows another cluster:\n" + status);
+    center.check(
+        status.cluster() == 0 || status.cluster() == site.cluster,
+        "OwnCluster",
+        () -> process + " shows another cluster:\n" + status);
     site.damage.onStatus(status, askedAt);
     return status;
   }
@@ -77,7 +85,12 @@ final class Client {
   String recover(Collection<String> lost) {
     Damage damage = site.damage;
     if (damage.recoveries++ == 0) {
-      site.hosts.forEach(host -> host.directory.replicas.values().forEach(replica -> replica.beforeRecovery = replica.chain));
+      site.hosts.forEach(
+          host ->
+              host.directory
+                  .replicas
+                  .values()
+                  .forEach(replica -> replica.beforeRecovery = replica.chain));
     }
     damage.named.addAll(lost);
     damage.mayHaveLostMajority |= !lost.isEmpty();

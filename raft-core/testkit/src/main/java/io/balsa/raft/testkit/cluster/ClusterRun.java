@@ -41,11 +41,17 @@ final class ClusterRun {
     center.network.setCalm(false);
     center.repeat(end, 2 * World.SECOND, faults::inject);
     center.repeat(end, 4 * World.SECOND, mistakes::make);
-    administrators.forEach(administrator -> center.repeat(end, 4 * World.SECOND, administrator::act));
+    administrators.forEach(
+        administrator -> center.repeat(end, 4 * World.SECOND, administrator::act));
     center.repeat(end, 3 * World.SECOND, this::administerAtOnce);
-    users.forEach(user -> center.repeat(end, (user.site() == center.sites.get(0) ? 700 : 2_000) * World.MILLI, user::act));
+    users.forEach(
+        user ->
+            center.repeat(
+                end, (user.site() == center.sites.get(0) ? 700 : 2_000) * World.MILLI, user::act));
     Site main = center.sites.get(0);
-    LockUsers locks = new LockUsers(center, main, clients.stream().filter(client -> client.site == main).toList());
+    LockUsers locks =
+        new LockUsers(
+            center, main, clients.stream().filter(client -> client.site == main).toList());
     boolean usesLocks = world.isEnabled("locks", 0.3);
     center.repeat(usesLocks ? end : 0, World.SECOND, locks::act);
     world.sleep(faultNanos);
@@ -54,12 +60,16 @@ final class ClusterRun {
     faults.heal();
     mistakes.undoAll();
     clients.forEach(client -> client.process.resume());
-    center.await(() -> administrators.stream().allMatch(Administrator::isIdle), PATIENCE, "Termination", () -> "an administrator's call doesn't return");
+    center.await(
+        () -> administrators.stream().allMatch(Administrator::isIdle),
+        PATIENCE,
+        "Termination",
+        () -> "an administrator's call doesn't return");
     for (Site site : center.sites) {
       if (settle(site).contains("balsa.locks") && usesLocks && site == main) {
         locks.useOnceMore();
       }
-      }
+    }
   }
 
   private void administerAtOnce() {
@@ -84,7 +94,11 @@ final class ClusterRun {
       Client installer = connect(site, "op");
       installer.process.spawn(() -> bootstrap(installer));
     }
-    center.await(() -> clients.stream().allMatch(Client::knowsCluster), PATIENCE, "Bootstrap", () -> "the clusters don't start");
+    center.await(
+        () -> clients.stream().allMatch(Client::knowsCluster),
+        PATIENCE,
+        "Bootstrap",
+        () -> "the clusters don't start");
     faults.aimAt(clients);
   }
 
@@ -104,13 +118,21 @@ final class ClusterRun {
 
   /** Returns the groups of the ready cluster. */
   private List<String> settle(Site site) {
-    Client operator = clients.stream().filter(client -> client.site == site).reduce((first, last) -> last).orElseThrow();
+    Client operator =
+        clients.stream()
+            .filter(client -> client.site == site)
+            .reduce((first, last) -> last)
+            .orElseThrow();
     ClusterStatus status = new Repair(center, operator).run().orElse(null);
     if (status == null) {
       return List.of();
     }
     site.groups.checkExistence(status);
-    List<String> live = status.groups().stream().filter(group -> !group.isDeleted()).map(ClusterStatus.Group::name).toList();
+    List<String> live =
+        status.groups().stream()
+            .filter(group -> !group.isDeleted())
+            .map(ClusterStatus.Group::name)
+            .toList();
     users.stream().filter(user -> user.site() == site).forEach(user -> user.useOnceMore(live));
     Leftovers.check(center, site, status);
     return live;

@@ -17,20 +17,43 @@ public final class ClusterSeeds extends WorldRunner {
   protected Optional<Finding> run(World world, RunScope scope) {
     int clients = Math.min(2, scope.clientsMax());
     try {
-      world.runAndClose(() -> new ClusterRun(new Datacenter(world), clients).run(scope.faults().toNanos()));
+      world.runAndClose(
+          () -> new ClusterRun(new Datacenter(world), clients).run(scope.faults().toNanos()));
       return Optional.empty();
     } catch (RuntimeException | Error e) {
       SortedSet<String> enabled = world.switches().enabled();
       StringWriter events = new StringWriter();
       events.append(world.trace().render()).append("enabled: " + String.join(",", enabled) + "\n");
       e.printStackTrace(new PrintWriter(events));
-      String report = "seed " + world.seed() + ": " + (e instanceof PropertyViolation ? e.getMessage() : e);
-      return Optional.of(new Finding(world.seed(), scope, SimulationFailure.property(e), report, events.toString(), enabled, clients));
+      String report =
+          "seed " + world.seed() + ": " + (e instanceof PropertyViolation ? e.getMessage() : e);
+      return Optional.of(
+          new Finding(
+              world.seed(),
+              scope,
+              SimulationFailure.property(e),
+              report,
+              events.toString(),
+              enabled,
+              clients));
     }
   }
 
   @Override
   public Set<String> reachable() {
-    return Set.of("COMMAND_ACKNOWLEDGED", "DIRECTORY_OF_OTHER_HOST_REFUSED", "EARLIER_DIRECTORY_RETURNED", "FOREIGN_DIRECTORY_RUNS", "GROUP_RECOVERED", "GROUP_REPLACED", "GROUP_RESTORED", "LOCK_ACQUIRED", "LOCK_ACQUIRED_AFTER_RECOVERY", "LOCK_LOST", "MINORITY_OF_DISKS_LOST", "NEW_COMMAND_APPLIED", "READY_WITHOUT_RECOVERY");
+    return Set.of(
+        "COMMAND_ACKNOWLEDGED",
+        "DIRECTORY_OF_OTHER_HOST_REFUSED",
+        "EARLIER_DIRECTORY_RETURNED",
+        "FOREIGN_DIRECTORY_RUNS",
+        "GROUP_RECOVERED",
+        "GROUP_REPLACED",
+        "GROUP_RESTORED",
+        "LOCK_ACQUIRED",
+        "LOCK_ACQUIRED_AFTER_RECOVERY",
+        "LOCK_LOST",
+        "MINORITY_OF_DISKS_LOST",
+        "NEW_COMMAND_APPLIED",
+        "READY_WITHOUT_RECOVERY");
   }
 }

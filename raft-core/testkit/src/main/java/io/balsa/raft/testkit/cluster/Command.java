@@ -15,7 +15,11 @@ record Command(long cluster, String group, long number, int version) {
 
   static Command decode(Bytes encoded) {
     String[] fields = encoded.toUtf8().split(" ", -1);
-    return new Command(Long.parseLong(fields[0]), fields[1], Long.parseLong(fields[2]), Integer.parseInt(fields[3]));
+    return new Command(
+        Long.parseLong(fields[0]),
+        fields[1],
+        Long.parseLong(fields[2]),
+        Integer.parseInt(fields[3]));
   }
 
   @Override

@@ -81,7 +81,10 @@ final class Damage {
   void onStatus(ClusterStatus status, long askedAt) {
     if (status.isReady() && askedAt > changedAt && riskyCalls == 0) {
       refilling.clear();
-      isFragile = status.hosts().stream().anyMatch(ClusterStatus.Host::isWitness) || status.groups().stream().anyMatch(group -> !group.isDeleted() && group.places().size() < 3);
+      isFragile =
+          status.hosts().stream().anyMatch(ClusterStatus.Host::isWitness)
+              || status.groups().stream()
+                  .anyMatch(group -> !group.isDeleted() && group.places().size() < 3);
     }
   }
 }

@@ -32,7 +32,16 @@ final class Datacenter {
     this.world = world;
     random = world.random("datacenter");
     SimNetwork.Quality drawn = SimNetwork.Quality.random(world, World.MILLI);
-    network = new SimNetwork(world, new SimNetwork.Quality(drawn.delayNanos(), drawn.reorders(), drawn.drop() / 4, drawn.duplicate(), drawn.longDelay() / 4, drawn.longDelayNanos()));
+    network =
+        new SimNetwork(
+            world,
+            new SimNetwork.Quality(
+                drawn.delayNanos(),
+                drawn.reorders(),
+                drawn.drop() / 4,
+                drawn.duplicate(),
+                drawn.longDelay() / 4,
+                drawn.longDelayNanos()));
     retention = Duration.ofSeconds(world.isEnabled("short-retention", 0.5) ? 5 : 3_600);
     sessionTtl = Duration.ofSeconds(world.isEnabled("short-sessions", 0.3) ? 3 : 60);
     config =
@@ -51,7 +60,10 @@ final class Datacenter {
   /** Only disks, archives, old versions and earlier directories may cause exceptions. */
   private void checkLogged(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof IOException || cause instanceof InvalidConfigException || cause instanceof ProcessKilled  || Directory.isOutdated(cause)) {
+      if (cause instanceof IOException
+          || cause instanceof InvalidConfigException
+          || cause instanceof ProcessKilled
+          || Directory.isOutdated(cause)) {
         return;
       }
     }

@@ -30,7 +30,9 @@ final class Directory {
 
   /** Returns whether a replica has stopped because it lacks entries that another directory of its host has acknowledged. */
   static boolean isOutdated(@Nullable Throwable failure) {
-    return failure != null && (String.valueOf(failure.getMessage()).contains("restored from an older copy") || isOutdated(failure.getCause()));
+    return failure != null
+        && (String.valueOf(failure.getMessage()).contains("restored from an older copy")
+            || isOutdated(failure.getCause()));
   }
 
   Directory copy(World world) {
@@ -40,4 +42,3 @@ final class Directory {
     return copy;
   }
 }
-

@@ -21,7 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Keeps its state and the sessions in a file of its directory, which the server must delete together with the log. */
-final class DurableChainMachine extends ChainMachine implements DurableStateMachine<Bytes>, DurableStateMachine.SessionRows {
+final class DurableChainMachine extends ChainMachine
+    implements DurableStateMachine<Bytes>, DurableStateMachine.SessionRows {
   private static final String FILE = "chain";
 
   private final Disk disk;
@@ -52,7 +53,8 @@ final class DurableChainMachine extends ChainMachine implements DurableStateMach
   }
 
   private byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(28 + rows.values().stream().mapToInt(row -> 8 + row.size()).sum());
+    ByteBuffer out =
+        ByteBuffer.allocate(28 + rows.values().stream().mapToInt(row -> 8 + row.size()).sum());
     out.putLong(applied.term()).putLong(applied.index()).putLong(chain.hash).putInt(rows.size());
     rows.forEach((number, row) -> out.putInt(number).putInt(row.size()).put(row.toByteArray()));
     return out.array();

@@ -72,22 +72,24 @@ final class Faults {
 
   private void stopGracefully() {
     Host host = anyHost();
-    host.server().ifPresent(
-        server -> {
-          SimProcess process = host.process().orElseThrow();
-          center.note(host, "closes");
-          process.spawn(
-              () -> {
-                server.close();
-                center.world.join(server.stopped().exceptionally(failure -> null));
-                process.crash();
-              });
-        });
+    host.server()
+        .ifPresent(
+            server -> {
+              SimProcess process = host.process().orElseThrow();
+              center.note(host, "closes");
+              process.spawn(
+                  () -> {
+                    server.close();
+                    center.world.join(server.stopped().exceptionally(failure -> null));
+                    process.crash();
+                  });
+            });
   }
 
   private void pause() {
     long nanos = center.someNanos();
-    Optional<SimProcess> process = center.oneIn(4) ? Optional.of(center.pick(clients).process) : anyHost().process();
+    Optional<SimProcess> process =
+        center.oneIn(4) ? Optional.of(center.pick(clients).process) : anyHost().process();
     process.ifPresent(
         paused -> {
           center.note(paused, "pauses for " + nanos / World.MILLI + " ms");
@@ -98,20 +100,30 @@ final class Faults {
   /** The host's groups continue, while its view of the metadata ages and requests wait. */
   private void stallAgent() {
     long nanos = center.someNanos();
-    anyHost().process().ifPresent(
-        process -> {
-          center.note(process, "stalls its agent for " + nanos / World.MILLI + " ms");
-          process.stall("balsa-agent", nanos);
-        });
+    anyHost()
+        .process()
+        .ifPresent(
+            process -> {
+              center.note(process, "stalls its agent for " + nanos / World.MILLI + " ms");
+              process.stall("balsa-agent", nanos);
+            });
   }
 
   private void partition() {
     Site site = center.anySite();
-    List<String> all = Stream.concat(site.hosts.stream().map(host -> host.address), clients.stream().filter(client -> client.site == site).map(client -> client.process.host())).toList();
+    List<String> all =
+        Stream.concat(
+                site.hosts.stream().map(host -> host.address),
+                clients.stream()
+                    .filter(client -> client.site == site)
+                    .map(client -> client.process.host()))
+            .toList();
     List<String> side = center.oneIn(2) ? center.some(all) : List.of(center.pick(all));
     long nanos = center.someNanos();
     center.note("net", "cuts off " + side + " for " + nanos / World.MILLI + " ms");
-    center.network.cut(LinkSets.between(side, all.stream().filter(address -> !side.contains(address)).toList()), nanos);
+    center.network.cut(
+        LinkSets.between(side, all.stream().filter(address -> !side.contains(address)).toList()),
+        nanos);
   }
 
   /** The first host usually leads the metadata group. Its followers then see each past state of the metadata, while other groups move on. */

@@ -40,17 +40,21 @@ final class GroupCalls {
 
   /** The replicas of a deleted group are neither moved nor refilled. */
   void undelete(Client client, String name) {
-    site.damage.risk(() -> call(client, "undelete", name, true, admin -> admin.undeleteGroup(name)));
-    site.damage.mayHaveLostMajority |= site.damage.hasRemovedHosts || !site.damage.replaced.isEmpty();
+    site.damage.risk(
+        () -> call(client, "undelete", name, true, admin -> admin.undeleteGroup(name)));
+    site.damage.mayHaveLostMajority |=
+        site.damage.hasRemovedHosts || !site.damage.replaced.isEmpty();
   }
 
   void restore(Client client, String name, Instant moment) {
     restored.add(name);
-    site.damage.risk(() -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
+    site.damage.risk(
+        () -> call(client, "restore", name, true, admin -> admin.restoreGroup(name, moment)));
   }
 
   /** Returns whether the outcome is known. */
-  private boolean call(Client client, String verb, String name, boolean makesLive, Consumer<RaftAdmin> call) {
+  private boolean call(
+      Client client, String verb, String name, boolean makesLive, Consumer<RaftAdmin> call) {
     boolean isAlone = busy.add(name);
     String failure = client.attempt(verb + " " + name, call);
     busy.remove(name);
@@ -79,9 +83,15 @@ final class GroupCalls {
   /** A recovery of the metadata may undo any call. */
   void checkExistence(ClusterStatus status) {
     for (String name : NAMES) {
-      long count = status.groups().stream().filter(group -> group.name().equals(name) && !group.isDeleted()).count();
+      long count =
+          status.groups().stream()
+              .filter(group -> group.name().equals(name) && !group.isDeleted())
+              .count();
       boolean isOpen = uncertain.contains(name) || !site.damage.named.isEmpty();
-      center.check(isOpen ? count <= 1 : count == (live.contains(name) ? 1 : 0), "LastCallCounts", () -> site + " has " + count + " groups " + name + ":\n" + status);
+      center.check(
+          isOpen ? count <= 1 : count == (live.contains(name) ? 1 : 0),
+          "LastCallCounts",
+          () -> site + " has " + count + " groups " + name + ":\n" + status);
     }
   }
 }

@@ -62,7 +62,9 @@ final class Histories {
     return erasByKey.computeIfAbsent(
         new EraKey(replica.group, latest / TERMS_PER_ERA),
         key -> {
-          Era era = new Era(eras.size(), replica.group, new EntryId(latest, 0).epoch(), center.world.now());
+          Era era =
+              new Era(
+                  eras.size(), replica.group, new EntryId(latest, 0).epoch(), center.world.now());
           eras.add(era);
           return era;
         });
@@ -77,31 +79,55 @@ final class Histories {
       center.note(replica.host, "begins " + era + ", " + replica.name);
       if (before == null || before.status().membership().voters().isEmpty()) {
         center.world.reached("GROUP_RESTORED");
-        center.check(site.groups.wasRestored(replica.name), "AnnouncedLoss", () -> replica + " was restored without a request");
+        center.check(
+            site.groups.wasRestored(replica.name),
+            "AnnouncedLoss",
+            () -> replica + " was restored without a request");
       } else {
         onRecovery(site, era, before);
       }
     }
-    boolean hasLostData = before != null && before.wasNeeded && before.status().persistedIndex() > 0 && replica.status().lastIndex() == 0;
-    center.check(!hasLostData || !site.damage.named.isEmpty(), "VoterKeepsData", () -> replica + " was deleted while it was a voter");
+    boolean hasLostData =
+        before != null
+            && before.wasNeeded
+            && before.status().persistedIndex() > 0
+            && replica.status().lastIndex() == 0;
+    center.check(
+        !hasLostData || !site.damage.named.isEmpty(),
+        "VoterKeepsData",
+        () -> replica + " was deleted while it was a voter");
     replicas.add(replica);
     extend(replica, era, replica.chain);
   }
 
   boolean isNeeded(ChainMachine replica) {
     NodeStatus own = replica.status();
-    return own.membership().isVoter(own.self()) && replicas.stream().noneMatch(other -> other.group == replica.group && other.status().membershipId().compareTo(own.membershipId()) > 0);
+    return own.membership().isVoter(own.self())
+        && replicas.stream()
+            .noneMatch(
+                other ->
+                    other.group == replica.group
+                        && other.status().membershipId().compareTo(own.membershipId()) > 0);
   }
 
   /** The new era must contain all that the survivor had applied, and each other voter that wasn't named as lost. */
   private void onRecovery(Site site, Era era, ChainMachine survivor) {
     center.world.reached("GROUP_RECOVERED");
-    center.check(site.damage.recoveries > 0, "AnnouncedLoss", () -> survivor + " was recovered without a request");
-    center.check(center.world.now() - survivor.leaderHeardAt > Datacenter.ELECTION_NANOS, "NoRecoveryDespiteLeader", () -> survivor + " was recovered, but has just heard a leader");
+    center.check(
+        site.damage.recoveries > 0,
+        "AnnouncedLoss",
+        () -> survivor + " was recovered without a request");
+    center.check(
+        center.world.now() - survivor.leaderHeardAt > Datacenter.ELECTION_NANOS,
+        "NoRecoveryDespiteLeader",
+        () -> survivor + " was recovered, but has just heard a leader");
     era.history = survivor.chain;
     for (Host host : site.hosts) {
       ChainMachine other = host.directory.replicas.get(era.group);
-      boolean wasAsked = !site.damage.named.contains(host.name) && !host.hasLeftHome && survivor.status().membership().isVoter(NodeId.of(host.name));
+      boolean wasAsked =
+          !site.damage.named.contains(host.name)
+              && !host.hasLeftHome
+              && survivor.status().membership().isVoter(NodeId.of(host.name));
       if (wasAsked && other != null && other.isRunning() && eraOf(other, 0) == eraOf(survivor, 0)) {
         era.history = era.history.orLonger(other.beforeRecovery);
       }
@@ -110,8 +136,14 @@ final class Histories {
   }
 
   Chain onApply(ChainMachine replica, Command command, EntryId id) {
-    center.check(!replica.chain.contains(command), "ExactlyOnce", () -> replica + " applies " + command + " again");
-    center.check(!withoutEffect.contains(command.number()), "ExactlyOnce", () -> replica + " applies " + command + ", whose client was told that it has no effect");
+    center.check(
+        !replica.chain.contains(command),
+        "ExactlyOnce",
+        () -> replica + " applies " + command + " again");
+    center.check(
+        !withoutEffect.contains(command.number()),
+        "ExactlyOnce",
+        () -> replica + " applies " + command + ", whose client was told that it has no effect");
     applied.add(command.number());
     Chain next = replica.chain.then(command);
     if (chains.putIfAbsent(next.hash, next) == null && replica.isRunning()) {
@@ -124,9 +156,19 @@ final class Histories {
   Chain onRestore(ChainMachine replica, long hash, EntryId through) {
     Chain chain = chain(hash);
     long cluster = replica.host.cluster();
-    boolean isOwn = chain.length == 0 || ((cluster == 0 || chain.last.cluster() == cluster) && chain.last.group().equals(replica.name));
-    center.check(isOwn, "OwnCluster", () -> replica + " contains " + chain.last + ", which was meant for another cluster or group");
-    center.check(chain.version <= replica.version(), "KnownVersion", () -> replica + " contains a command that its version doesn't know");
+    boolean isOwn =
+        chain.length == 0
+            || ((cluster == 0 || chain.last.cluster() == cluster)
+                && chain.last.group().equals(replica.name));
+    center.check(
+        isOwn,
+        "OwnCluster",
+        () ->
+            replica + " contains " + chain.last + ", which was meant for another cluster or group");
+    center.check(
+        chain.version <= replica.version(),
+        "KnownVersion",
+        () -> replica + " contains a command that its version doesn't know");
     if (replica.isRunning()) {
       extend(replica, eraOf(replica, through.term()), chain);
     }
@@ -135,7 +177,10 @@ final class Histories {
 
   private void extend(ChainMachine replica, Era era, Chain chain) {
     Chain longer = era.history.orLonger(chain);
-    center.check(longer.startsWith(chain) && longer.startsWith(era.history), "OneHistory", () -> "%s has %s, but %s has %s".formatted(replica, chain, era, era.history));
+    center.check(
+        longer.startsWith(chain) && longer.startsWith(era.history),
+        "OneHistory",
+        () -> "%s has %s, but %s has %s".formatted(replica, chain, era, era.history));
     era.history = longer;
   }
 
@@ -148,12 +193,18 @@ final class Histories {
       center.world.reached("GROUP_REPLACED");
       bearers.put(name, new Bearer(replica.group, before.changes() + 1));
       Site site = center.siteOf(command.cluster()).orElseThrow();
-      center.check(before.changes() < site.groups.deletions(replica.name) || !site.damage.named.isEmpty(), "OneGroupPerName", () -> replica + " takes the name from g" + before.group() + " without a deletion");
+      center.check(
+          before.changes() < site.groups.deletions(replica.name) || !site.damage.named.isEmpty(),
+          "OneGroupPerName",
+          () -> replica + " takes the name from g" + before.group() + " without a deletion");
     }
   }
 
   void onNoEffect(Command command) {
     withoutEffect.add(command.number());
-    center.check(!applied.contains(command.number()), "ExactlyOnce", () -> command + " was applied, but its client is told that it has no effect");
+    center.check(
+        !applied.contains(command.number()),
+        "ExactlyOnce",
+        () -> command + " was applied, but its client is told that it has no effect");
   }
 }

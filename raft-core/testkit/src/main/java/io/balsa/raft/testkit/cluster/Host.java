@@ -43,7 +43,7 @@ final class Host {
   List<Host> wanted = List.of();
 
   private final Datacenter center;
-  
+
   private @Nullable SimProcess process;
   private @Nullable RaftServer server;
   private long downUntil;
@@ -85,12 +85,16 @@ final class Host {
     Map<String, ChainMachine> opening = new HashMap<>();
     BiFunction<String, Path, StateMachine<Bytes>> machines =
         (group, state) -> {
-          ChainMachine machine = isDurable ? new DurableChainMachine(center.histories, this, started, group, state) : new ChainMachine(center.histories, this, started, group, state);
+          ChainMachine machine =
+              isDurable
+                  ? new DurableChainMachine(center.histories, this, started, group, state)
+                  : new ChainMachine(center.histories, this, started, group, state);
           opening.put(group, machine);
           return machine;
         };
     RaftServer.Builder builder =
-        RaftServer.builder(name, Directory.ROOT, (others.isEmpty() ? "" : others + ",") + name + "=" + address)
+        RaftServer.builder(
+                name, Directory.ROOT, (others.isEmpty() ? "" : others + ",") + name + "=" + address)
             .network(new SimEndpoints(center.network, started))
             .environment(started, files)
             .logStore(path -> FileLogStore.on(files, path, 16 << 10))
@@ -101,7 +105,10 @@ final class Host {
             .timeout(Client.TIMEOUT)
             .group("x", state -> machines.apply("x", state))
             .groups(machines)
-            .onOpen((group, node) -> Optional.ofNullable(opening.remove(group)).ifPresent(machine -> machine.attach(node)))
+            .onOpen(
+                (group, node) ->
+                    Optional.ofNullable(opening.remove(group))
+                        .ifPresent(machine -> machine.attach(node)))
             .allowAdministration(certificate -> true);
     wanted = site.wanted;
     if (!wanted.isEmpty()) {
@@ -121,13 +128,19 @@ final class Host {
     try {
       RaftServer running = builder.start();
       started.checkAlive();
-      center.check(isOwn, "OwnDirectory", () -> this + " has started with the directory of " + used.owner);
+      center.check(
+          isOwn, "OwnDirectory", () -> this + " has started with the directory of " + used.owner);
       used.owner = name;
       server = running;
-      var unused = running.stopped().exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
+      var unused =
+          running
+              .stopped()
+              .exceptionally(failure -> onFailure(started, failure, used.disk.errors() > errors));
     } catch (RaftException e) {
       // A crash can hide from the operator that a host has claimed a new directory.
-      if (e instanceof InvalidConfigException && String.valueOf(e.getMessage()).contains("belongs to node") && !used.owner.equals(name)) {
+      if (e instanceof InvalidConfigException
+          && String.valueOf(e.getMessage()).contains("belongs to node")
+          && !used.owner.equals(name)) {
         center.world.reached("DIRECTORY_OF_OTHER_HOST_REFUSED");
         stop(3 * World.SECOND);
       } else {
@@ -139,7 +152,8 @@ final class Host {
   private @Nullable Void onFailure(SimProcess failed, Throwable failure, boolean hadDiskErrors) {
     if (failed.isAlive() && !hadDiskErrors) {
       directory.isOutdated = Directory.isOutdated(failure);
-      if (!directory.isOutdated || !center.siteOf(directory.cluster).orElse(site).damage.replaced.contains(name)) {
+      if (!directory.isOutdated
+          || !center.siteOf(directory.cluster).orElse(site).damage.replaced.contains(name)) {
         center.world.fail(failure);
       }
     }
@@ -170,7 +184,9 @@ final class Host {
     } else if (identity.cluster() != site.cluster) {
       center.world.reached("FOREIGN_DIRECTORY_RUNS");
     }
-    center.siteOf(identity.cluster()).ifPresent(owner -> owner.damage.onDirectory(name, identity.directory()));
+    center
+        .siteOf(identity.cluster())
+        .ifPresent(owner -> owner.damage.onDirectory(name, identity.directory()));
   }
 
   /** Kills the server. The supervisor starts it again after this time. */

@@ -17,21 +17,41 @@ final class Leftovers {
   static void check(Datacenter center, Site site, ClusterStatus status) {
     for (ClusterStatus.Host listed : status.hosts()) {
       Host host = site.host(listed.name());
-      center.await(() -> problem(host, status).isEmpty(), 15 * World.SECOND, "NoLeftovers", () -> host + " " + problem(host, status) + "\n" + status);
+      center.await(
+          () -> problem(host, status).isEmpty(),
+          15 * World.SECOND,
+          "NoLeftovers",
+          () -> host + " " + problem(host, status) + "\n" + status);
     }
   }
 
   private static String problem(Host host, ClusterStatus status) {
     Map<String, String> running = marks(host, "groups");
     Map<String, String> kept = marks(host, "deleted");
-    List<String> placed = status.groups().stream().filter(group -> !group.isDeleted() && group.places().contains(host.name) && !group.name().equals("balsa.metadata")).map(ClusterStatus.Group::name).toList();
-    List<String> deleted = status.groups().stream().filter(ClusterStatus.Group::isDeleted).map(ClusterStatus.Group::name).toList();
+    List<String> placed =
+        status.groups().stream()
+            .filter(
+                group ->
+                    !group.isDeleted()
+                        && group.places().contains(host.name)
+                        && !group.name().equals("balsa.metadata"))
+            .map(ClusterStatus.Group::name)
+            .toList();
+    List<String> deleted =
+        status.groups().stream()
+            .filter(ClusterStatus.Group::isDeleted)
+            .map(ClusterStatus.Group::name)
+            .toList();
     if (!running.values().stream().sorted().toList().equals(placed)) {
       return "runs " + running + " instead of " + placed;
     } else if (!deleted.containsAll(kept.values())) {
       return "keeps " + kept + ", but only " + deleted + " are deleted";
     }
-    return list(host, "state").stream().filter(id -> !running.containsKey(id) && !kept.containsKey(id)).findAny().map(id -> "keeps the state of g" + id).orElse("");
+    return list(host, "state").stream()
+        .filter(id -> !running.containsKey(id) && !kept.containsKey(id))
+        .findAny()
+        .map(id -> "keeps the state of g" + id)
+        .orElse("");
   }
 
   /** Returns the names of groups by their ids. */
@@ -39,7 +59,11 @@ final class Leftovers {
     Map<String, String> names = new TreeMap<>();
     try {
       for (String id : list(host, directory)) {
-        names.put(id, Bytes.wrap(host.directory.disk.files().read(Directory.ROOT.resolve(directory).resolve(id))).toUtf8());
+        names.put(
+            id,
+            Bytes.wrap(
+                    host.directory.disk.files().read(Directory.ROOT.resolve(directory).resolve(id)))
+                .toUtf8());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -49,7 +73,9 @@ final class Leftovers {
 
   private static List<String> list(Host host, String directory) {
     try {
-      return host.directory.disk.files().list(Directory.ROOT.resolve(directory)).stream().filter(name -> !name.endsWith(".tmp")).toList();
+      return host.directory.disk.files().list(Directory.ROOT.resolve(directory)).stream()
+          .filter(name -> !name.endsWith(".tmp"))
+          .toList();
     } catch (IOException e) {
       return List.of();
     }

@@ -51,9 +51,12 @@ final class LockUsers {
   }
 
   /** The future tells whether the lock was granted. */
-  private CompletableFuture<Boolean> acquire(RaftService service, SimProcess process, Duration timeout) {
+  private CompletableFuture<Boolean> acquire(
+      RaftService service, SimProcess process, Duration timeout) {
     waiters.add(process);
-    return CompletableFuture.supplyAsync(() -> service.locks().withTtl(TTL).tryAcquirePermit("lock", permits, timeout), process::spawn)
+    return CompletableFuture.supplyAsync(
+            () -> service.locks().withTtl(TTL).tryAcquirePermit("lock", permits, timeout),
+            process::spawn)
         .thenCompose(Function.identity())
         .handle(
             (hold, failure) -> {
@@ -67,7 +70,8 @@ final class LockUsers {
   }
 
   private void onAcquired(SimProcess process, LockHold hold) {
-    center.world.reached(site.damage.named.isEmpty() ? "LOCK_ACQUIRED" : "LOCK_ACQUIRED_AFTER_RECOVERY");
+    center.world.reached(
+        site.damage.named.isEmpty() ? "LOCK_ACQUIRED" : "LOCK_ACQUIRED_AFTER_RECOVERY");
     long token = hold.token();
     center.note(process, "holds token " + token);
     boolean isNew = holds.put(token, () -> process.isAlive() && hold.isValid()) == null;
@@ -76,15 +80,20 @@ final class LockUsers {
       center.check(isNew, "OneHolder", () -> process + " has received the used token " + token);
       if (hold.isValid()) {
         long valid = holds.values().stream().filter(BooleanSupplier::getAsBoolean).count();
-        center.check(valid <= permits, "OneHolder", () -> process + " is one of " + valid + " holders");
-        center.check(permits > 1 || holds.lastKey() == token, "RisingTokens", () -> process + " has received the old token " + token);
+        center.check(
+            valid <= permits, "OneHolder", () -> process + " is one of " + valid + " holders");
+        center.check(
+            permits > 1 || holds.lastKey() == token,
+            "RisingTokens",
+            () -> process + " has received the old token " + token);
       }
     }
     center.world.after(center.someNanos() / 2, () -> process.spawn(() -> release(process, hold)));
   }
 
   private void release(SimProcess process, LockHold hold) {
-    if (hold.isValid() || !clients.stream().map(client -> client.process).toList().contains(process)) {
+    if (hold.isValid()
+        || !clients.stream().map(client -> client.process).toList().contains(process)) {
       hold.close();
     } else {
       center.world.reached("LOCK_LOST");
@@ -96,8 +105,14 @@ final class LockUsers {
   /** A client must get the lock of a ready cluster, at the latest when the wait after a recovery has ended. Blocks. */
   void useOnceMore() {
     Client client = clients.get(0);
-    boolean isGranted = center.world.join(acquire(client.raft, client.process, Duration.ofSeconds(100)));
-    center.check(isGranted, "Serves", () -> client.process + " doesn't get the lock of the ready cluster");
-    center.await(() -> unreportedLosses == 0, 2 * TTL.toNanos(), "LossIsReported", () -> "a holder doesn't learn that it has lost the lock");
+    boolean isGranted =
+        center.world.join(acquire(client.raft, client.process, Duration.ofSeconds(100)));
+    center.check(
+        isGranted, "Serves", () -> client.process + " doesn't get the lock of the ready cluster");
+    center.await(
+        () -> unreportedLosses == 0,
+        2 * TTL.toNanos(),
+        "LossIsReported",
+        () -> "a holder doesn't learn that it has lost the lock");
   }
 }

@@ -26,7 +26,9 @@ final class MemoryObjects implements ObjectStore {
 
   @Override
   public List<String> list(String prefix, String after) {
-    return objects.tailMap(after, false).keySet().stream().filter(name -> name.startsWith(prefix)).toList();
+    return objects.tailMap(after, false).keySet().stream()
+        .filter(name -> name.startsWith(prefix))
+        .toList();
   }
 
   @Override

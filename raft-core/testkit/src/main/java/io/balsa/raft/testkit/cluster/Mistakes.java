@@ -59,23 +59,32 @@ final class Mistakes {
    * also configure the other site's cluster, so in such runs, directories and addresses stay at their site.
    */
   private Optional<Host> partnerOf(Host host) {
-    boolean mayCross = center.hosts().stream().allMatch(each -> each.site.wanted.isEmpty() && !each.isWitness);
-    List<Host> others = (mayCross ? center.hosts() : host.site.hosts).stream().filter(other -> other != host && isInPlace(other)).toList();
-    return others.stream().filter(other -> other.name.equals(host.name) && !center.oneIn(4)).findFirst().or(() -> others.isEmpty() ? Optional.empty() : Optional.of(center.pick(others)));
+    boolean mayCross =
+        center.hosts().stream().allMatch(each -> each.site.wanted.isEmpty() && !each.isWitness);
+    List<Host> others =
+        (mayCross ? center.hosts() : host.site.hosts)
+            .stream().filter(other -> other != host && isInPlace(other)).toList();
+    return others.stream()
+        .filter(other -> other.name.equals(host.name) && !center.oneIn(4))
+        .findFirst()
+        .or(() -> others.isEmpty() ? Optional.empty() : Optional.of(center.pick(others)));
   }
 
   private boolean mayLose(Host host) {
-    return isInPlace(host) && ((losesMajorities && host.site.hosts.size() > 1) || host.site.damage.toleratesLoss());
+    return isInPlace(host)
+        && ((losesMajorities && host.site.hosts.size() > 1) || host.site.damage.toleratesLoss());
   }
 
   private void emptyDirectory() {
-    anyHost().filter(this::mayLose).ifPresent(
-        host -> {
-          if (host.site.damage.toleratesLoss()) {
-            center.world.reached("MINORITY_OF_DISKS_LOST");
-          }
-          earlier.put(host, host.empty(center.someNanos() / 4));
-        });
+    anyHost()
+        .filter(this::mayLose)
+        .ifPresent(
+            host -> {
+              if (host.site.damage.toleratesLoss()) {
+                center.world.reached("MINORITY_OF_DISKS_LOST");
+              }
+              earlier.put(host, host.empty(center.someNanos() / 4));
+            });
   }
 
   /** Destroys all data of a host, which may stay down. */
@@ -85,46 +94,72 @@ final class Mistakes {
   }
 
   private void returnEarlierDirectory() {
-    earlier.keySet().stream().filter(this::mayLose).findFirst().ifPresent(
-        host -> {
-          center.note(host, "gets its earlier directory");
-          center.world.reached("EARLIER_DIRECTORY_RETURNED");
-          host.site.damage.onLoss(host.name);
-          earlier.put(host, host.mount(Objects.requireNonNull(earlier.get(host)), 0));
-        });
+    earlier.keySet().stream()
+        .filter(this::mayLose)
+        .findFirst()
+        .ifPresent(
+            host -> {
+              center.note(host, "gets its earlier directory");
+              center.world.reached("EARLIER_DIRECTORY_RETURNED");
+              host.site.damage.onLoss(host.name);
+              earlier.put(host, host.mount(Objects.requireNonNull(earlier.get(host)), 0));
+            });
   }
 
   /** To its new host, a directory of the other site looks like one that an earlier installation has left. */
   private void swapDirectories() {
-    Optional<Host> one = Optional.of(center.pick(center.hosts())).filter(host -> isInPlace(host) && !host.directory.owner.isEmpty());
-    one.ifPresent(host -> partnerOf(host).filter(other -> !other.directory.owner.isEmpty()).ifPresent(
-        other -> forAWhile(List.of(host, other), "swap directories", () -> {
-          other.stop(0);
-          var unused = other.mount(host.mount(other.directory, 0), 0);
-        })));
+    Optional<Host> one =
+        Optional.of(center.pick(center.hosts()))
+            .filter(host -> isInPlace(host) && !host.directory.owner.isEmpty());
+    one.ifPresent(
+        host ->
+            partnerOf(host)
+                .filter(other -> !other.directory.owner.isEmpty())
+                .ifPresent(
+                    other ->
+                        forAWhile(
+                            List.of(host, other),
+                            "swap directories",
+                            () -> {
+                              other.stop(0);
+                              var unused = other.mount(host.mount(other.directory, 0), 0);
+                            })));
   }
 
   private void copyDirectory() {
     Host source = center.pick(center.hosts());
-    anyHost().filter(host -> !source.directory.owner.isEmpty() && !source.directory.owner.equals(host.name)).ifPresent(
-        host -> {
-          AtomicReference<Directory> spare = new AtomicReference<>(source.directory.copy(center.world));
-          forAWhile(List.of(host), "swap with a copy of " + source, () -> spare.set(host.mount(Objects.requireNonNull(spare.get()), 0)));
-        });
+    anyHost()
+        .filter(
+            host -> !source.directory.owner.isEmpty() && !source.directory.owner.equals(host.name))
+        .ifPresent(
+            host -> {
+              AtomicReference<Directory> spare =
+                  new AtomicReference<>(source.directory.copy(center.world));
+              forAWhile(
+                  List.of(host),
+                  "swap with a copy of " + source,
+                  () -> spare.set(host.mount(Objects.requireNonNull(spare.get()), 0)));
+            });
   }
 
   private void swapAddresses() {
     Host host = center.pick(center.hosts());
-    partnerOf(host).filter(other -> isInPlace(host)).ifPresent(
-        other -> forAWhile(List.of(host, other), "swap addresses", () -> {
-          String address = host.address;
-          host.address = other.address;
-          other.address = address;
-          for (Host moved : List.of(host, other)) {
-            moved.stop(0);
-            moved.hasLeftHome = true;
-          }
-        }));
+    partnerOf(host)
+        .filter(other -> isInPlace(host))
+        .ifPresent(
+            other ->
+                forAWhile(
+                    List.of(host, other),
+                    "swap addresses",
+                    () -> {
+                      String address = host.address;
+                      host.address = other.address;
+                      other.address = address;
+                      for (Host moved : List.of(host, other)) {
+                        moved.stop(0);
+                        moved.hasLeftHome = true;
+                      }
+                    }));
   }
 
   /** @param swap undoes itself if it runs again */

@@ -18,15 +18,20 @@ final class Repair {
   private static final int ROUNDS_MAX = 12;
   private static final int POLLS_PER_ROUND = 8;
   private static final Pattern FOREIGN = Pattern.compile("(n\\d) at \\w+: \\w+ belongs to cluster");
-  private static final Pattern TO_EMPTY = Pattern.compile(" and \\[([^]]*)] follow different recoveries");
+  private static final Pattern TO_EMPTY =
+      Pattern.compile(" and \\[([^]]*)] follow different recoveries");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
-  private static final Pattern UNRESTORABLE = Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
+  private static final Pattern UNRESTORABLE =
+      Pattern.compile("replica of (\\S+) on n\\d has stopped: can't restore");
   private static final Pattern MISSING = Pattern.compile("the group (\\S+) doesn't exist yet");
   private static final Pattern STRANGER = Pattern.compile("(n\\d) leads \\S+, but isn't a host");
-  private static final Pattern NEEDS_RECOVERY = Pattern.compile("has no leader|call recover|is starting|no host of a cluster answers");
-  private static final Pattern WITHOUT_DATA = Pattern.compile("\\[([^]]*)] show no data|(n\\d) doesn't answer");
-  private static final Pattern GONE = Pattern.compile("no host that answers has data of (\\S+)\\. ");
+  private static final Pattern NEEDS_RECOVERY =
+      Pattern.compile("has no leader|call recover|is starting|no host of a cluster answers");
+  private static final Pattern WITHOUT_DATA =
+      Pattern.compile("\\[([^]]*)] show no data|(n\\d) doesn't answer");
+  private static final Pattern GONE =
+      Pattern.compile("no host that answers has data of (\\S+)\\. ");
 
   private final Datacenter center;
   private final Client operator;
@@ -47,7 +52,9 @@ final class Repair {
   }
 
   private Optional<ClusterStatus> repair() {
-    site.hosts.stream().filter(host -> !host.wanted.equals(site.wanted)).forEach(host -> host.stop(0));
+    site.hosts.stream()
+        .filter(host -> !host.wanted.equals(site.wanted))
+        .forEach(host -> host.stop(0));
     ClusterStatus status = awaitReady();
     for (int round = 0; round < ROUNDS_MAX && !status.isReady() && !isClusterGone; round++) {
       correctEndpoints(status);
@@ -55,8 +62,20 @@ final class Repair {
       status = awaitReady();
     }
     ClusterStatus last = status;
-    center.check(last.isReady() || isClusterGone, "BecomesReady", () -> site + ": " + last.pending() + (lastFailure.isEmpty() ? "" : "; recover: " + lastFailure) + "\n" + last);
-    center.world.reached(isClusterGone ? "CLUSTER_DESTROYED" : site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
+    center.check(
+        last.isReady() || isClusterGone,
+        "BecomesReady",
+        () ->
+            site
+                + ": "
+                + last.pending()
+                + (lastFailure.isEmpty() ? "" : "; recover: " + lastFailure)
+                + "\n"
+                + last);
+    center.world.reached(
+        isClusterGone
+            ? "CLUSTER_DESTROYED"
+            : site.damage.mayHaveLostMajority ? "READY_AFTER_DAMAGE" : "READY_WITHOUT_RECOVERY");
     return Optional.of(last).filter(ClusterStatus::isReady);
   }
 
@@ -73,7 +92,10 @@ final class Repair {
   private void correctEndpoints(ClusterStatus status) {
     for (ClusterStatus.Host listed : status.hosts()) {
       Host host = site.host(listed.name());
-      if (!listed.endpoint().equals(host.endpoint) && !operator.attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint)).isEmpty()) {
+      if (!listed.endpoint().equals(host.endpoint)
+          && !operator
+              .attempt("move " + host.name, admin -> admin.addHost(host.name, host.endpoint))
+              .isEmpty()) {
         host.moveTo(listed.endpoint());
       }
     }
@@ -81,18 +103,37 @@ final class Repair {
 
   private void follow(String advice) {
     center.note(operator.process, advice);
-    List<String> wrong = Stream.concat(matches(FOREIGN, advice), matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ", -1)))).distinct().toList();
+    List<String> wrong =
+        Stream.concat(
+                matches(FOREIGN, advice),
+                matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ", -1))))
+            .distinct()
+            .toList();
     wrong.forEach(name -> site.host(name).empty(0));
-    site.hosts.stream().filter(host -> host.directory.isOutdated && advice.contains(host.name + " at ")).forEach(host -> host.empty(0));
-    matches(LACKS_SEEDS, advice).map(site::host).filter(host -> !host.seeds.equals(site.hosts)).forEach(this::completeSeeds);
+    site.hosts.stream()
+        .filter(host -> host.directory.isOutdated && advice.contains(host.name + " at "))
+        .forEach(host -> host.empty(0));
+    matches(LACKS_SEEDS, advice)
+        .map(site::host)
+        .filter(host -> !host.seeds.equals(site.hosts))
+        .forEach(this::completeSeeds);
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
     }
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
-    matches(MISSING, advice).filter(name -> site.hasArchive).forEach(name -> site.groups.restore(operator, name, Instant.MAX));
-    matches(STRANGER, advice).map(site::host).forEach(host -> operator.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
-    if (wrong.isEmpty() && site.damage.mayHaveLostMajority && NEEDS_RECOVERY.matcher(advice).find()) {
+    matches(MISSING, advice)
+        .filter(name -> site.hasArchive)
+        .forEach(name -> site.groups.restore(operator, name, Instant.MAX));
+    matches(STRANGER, advice)
+        .map(site::host)
+        .forEach(
+            host ->
+                operator.attempt(
+                    "add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
+    if (wrong.isEmpty()
+        && site.damage.mayHaveLostMajority
+        && NEEDS_RECOVERY.matcher(advice).find()) {
       recover();
     }
   }
@@ -109,7 +150,8 @@ final class Repair {
 
   private void recover() {
     lastFailure = operator.recover(lost);
-    matches(WITHOUT_DATA, lastFailure).forEach(names -> lost.addAll(List.of(names.split(", ", -1))));
+    matches(WITHOUT_DATA, lastFailure)
+        .forEach(names -> lost.addAll(List.of(names.split(", ", -1))));
     site.damage.maySplit |= !site.damage.replaced.containsAll(lost);
     for (String group : matches(GONE, lastFailure).toList()) {
       if (group.equals("balsa.metadata")) {
@@ -122,6 +164,11 @@ final class Repair {
 
   /** Returns the groups of all matches. */
   private static Stream<String> matches(Pattern pattern, String text) {
-    return pattern.matcher(text).results().flatMap(match -> IntStream.rangeClosed(1, match.groupCount()).mapToObj(match::group)).filter(Objects::nonNull).distinct();
+    return pattern
+        .matcher(text)
+        .results()
+        .flatMap(match -> IntStream.rangeClosed(1, match.groupCount()).mapToObj(match::group))
+        .filter(Objects::nonNull)
+        .distinct();
   }
 }

@@ -38,12 +38,19 @@ final class Site {
     this.center = center;
     this.name = name;
     World world = center.world;
-    int witness = world.isEnabled("witnesses", 0.15) && size > 1 ? center.random.nextInt(2, size + 1) : 0;
+    int witness =
+        world.isEnabled("witnesses", 0.15) && size > 1 ? center.random.nextInt(2, size + 1) : 0;
     int offset = center.random.nextInt(6 - size);
     for (int i = 1; i <= size; i++) {
       hosts.add(new Host(center, this, "n" + (offset + i), i == witness));
     }
-    first = List.copyOf(hosts.subList(0, world.isEnabled("grows-from-one", 0.25) ? 1 : Math.min(size, center.oneIn(4) ? 4 : 3)));
+    first =
+        List.copyOf(
+            hosts.subList(
+                0,
+                world.isEnabled("grows-from-one", 0.25)
+                    ? 1
+                    : Math.min(size, center.oneIn(4) ? 4 : 3)));
     hosts.forEach(host -> host.seeds = first);
     if (world.isEnabled("configured-hosts", 0.2) && first.size() > 1) {
       wanted = first;
@@ -59,11 +66,14 @@ final class Site {
   }
 
   static String seeds(List<Host> some) {
-    return some.stream().map(host -> host.name + "=" + host.endpoint).collect(Collectors.joining(","));
+    return some.stream()
+        .map(host -> host.name + "=" + host.endpoint)
+        .collect(Collectors.joining(","));
   }
 
   Archive archive(String group) {
-    return archives.computeIfAbsent(group, any -> new Archive(new MemoryObjects(), Optional.empty()));
+    return archives.computeIfAbsent(
+        group, any -> new Archive(new MemoryObjects(), Optional.empty()));
   }
 
   /** Checks a cluster that a host of this site has joined, and that no site has yet. */
@@ -73,7 +83,10 @@ final class Site {
     }
     // No host can tell a new installation from one whose first hosts have all lost their disks.
     boolean isAskedFor = hasRepeatedBootstrap && first.stream().allMatch(each -> each.hasLeftHome);
-    center.check(cluster == id || isAskedFor, "FoundedOnce", () -> host + " belongs to a second cluster, " + HostIdentity.format(id));
+    center.check(
+        cluster == id || isAskedFor,
+        "FoundedOnce",
+        () -> host + " belongs to a second cluster, " + HostIdentity.format(id));
   }
 
   @Override

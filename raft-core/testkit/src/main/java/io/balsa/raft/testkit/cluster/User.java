@@ -41,49 +41,83 @@ final class User {
     String group = site().groups.mayExist(name) ? name : "x";
     Host host = center.pick(site().hosts);
     if (center.oneIn(5) && host.cluster() == site().cluster) {
-      host.server().ifPresent(server -> host.process().ifPresent(process -> process.spawn(() -> { var unused = propose(server, process, group); })));
+      host.server()
+          .ifPresent(
+              server ->
+                  host.process()
+                      .ifPresent(
+                          process ->
+                              process.spawn(
+                                  () -> {
+                                    var unused = propose(server, process, group);
+                                  })));
     } else if (pending < PENDING_MAX) {
       pending++;
       client.process.spawn(
           () -> {
             ReadMode mode = center.oneIn(2) ? ReadMode.LOCAL : ReadMode.LINEARIZABLE;
-            var call = center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
+            var call =
+                center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
             var unused = call.thenRun(() -> pending--);
           });
     }
   }
 
   /** The future completes with the era that has answered, or empty after a failure. */
-  private CompletableFuture<Optional<Era>> propose(RaftService service, SimProcess process, String group) {
+  private CompletableFuture<Optional<Era>> propose(
+      RaftService service, SimProcess process, String group) {
     Command command = histories.newCommand(site(), group, center.oneIn(2) ? site().release : 1);
     Map<Era, Chain> before = acknowledged();
-    return service.group(group).propose(command.encode()).handle(
-        (result, failure) -> {
-          if (failure != null) {
-            center.world.check(() -> onFailure(process, command, failure));
-            return Optional.empty();
-          }
-          Chain chain = histories.chain(result.getLong(0));
-          center.world.reached("COMMAND_ACKNOWLEDGED");
-          center.check(chain.last.equals(command), "ExactlyOnce", () -> command + " has received the result of " + chain.last);
-          return see(process, histories.origin(chain), chain, before);
-        });
+    return service
+        .group(group)
+        .propose(command.encode())
+        .handle(
+            (result, failure) -> {
+              if (failure != null) {
+                center.world.check(() -> onFailure(process, command, failure));
+                return Optional.empty();
+              }
+              Chain chain = histories.chain(result.getLong(0));
+              center.world.reached("COMMAND_ACKNOWLEDGED");
+              center.check(
+                  chain.last.equals(command),
+                  "ExactlyOnce",
+                  () -> command + " has received the result of " + chain.last);
+              return see(process, histories.origin(chain), chain, before);
+            });
   }
 
   private void onFailure(SimProcess process, Command command, Throwable failure) {
-    if (process.isAlive() && (!(failure instanceof SessionException ended) || !ended.mayBeApplied())) {
-      center.check(failure instanceof SessionException, "KnownFailure", () -> command + " fails with " + failure);
+    if (process.isAlive()
+        && (!(failure instanceof SessionException ended) || !ended.mayBeApplied())) {
+      center.check(
+          failure instanceof SessionException,
+          "KnownFailure",
+          () -> command + " fails with " + failure);
       histories.onNoEffect(command);
     }
   }
 
   private CompletableFuture<Optional<Era>> query(String group, ReadMode mode) {
     Map<Era, Chain> before = mode == ReadMode.LOCAL ? new HashMap<>(seen) : acknowledged();
-    return client.raft.group(group).query(mode, Bytes.EMPTY).handle(
-        (result, failure) -> {
-          center.check(failure == null || failure instanceof ReadFailedException, "KnownFailure", () -> "a query fails with " + failure);
-          return failure != null ? Optional.empty() : see(client.process, histories.eras().get((int) result.getLong(8)), histories.chain(result.getLong(0)), before);
-        });
+    return client
+        .raft
+        .group(group)
+        .query(mode, Bytes.EMPTY)
+        .handle(
+            (result, failure) -> {
+              center.check(
+                  failure == null || failure instanceof ReadFailedException,
+                  "KnownFailure",
+                  () -> "a query fails with " + failure);
+              return failure != null
+                  ? Optional.empty()
+                  : see(
+                      client.process,
+                      histories.eras().get((int) result.getLong(8)),
+                      histories.chain(result.getLong(0)),
+                      before);
+            });
   }
 
   private Map<Era, Chain> acknowledged() {
@@ -92,8 +126,14 @@ final class User {
 
   private Optional<Era> see(SimProcess process, Era era, Chain chain, Map<Era, Chain> before) {
     Chain least = before.getOrDefault(era, Chain.EMPTY);
-    center.check(chain.startsWith(least), "AcknowledgedStays", () -> "%s sees %s in %s, after %s".formatted(process, chain, era, least));
-    center.check(chain.length == 0 || chain.last.cluster() == site().cluster, "OwnCluster", () -> process + " sees the state of another cluster");
+    center.check(
+        chain.startsWith(least),
+        "AcknowledgedStays",
+        () -> "%s sees %s in %s, after %s".formatted(process, chain, era, least));
+    center.check(
+        chain.length == 0 || chain.last.cluster() == site().cluster,
+        "OwnCluster",
+        () -> process + " sees the state of another cluster");
     era.acknowledged = era.acknowledged.orLonger(chain);
     if (process == client.process) {
       seen.merge(era, chain, Chain::orLonger);
@@ -109,10 +149,21 @@ final class User {
         // The first command may find that its session has ended.
         for (int attempt = 0; attempt < 3 && last.isEmpty(); attempt++) {
           Command command = histories.newCommand(site(), group, 1);
-          var proposal = client.raft.group(group).propose(command.encode()).handle((result, failure) -> failure == null);
-          last = center.world.join(proposal) ? center.world.join(query(group, ReadMode.LINEARIZABLE)) : last;
+          var proposal =
+              client
+                  .raft
+                  .group(group)
+                  .propose(command.encode())
+                  .handle((result, failure) -> failure == null);
+          last =
+              center.world.join(proposal)
+                  ? center.world.join(query(group, ReadMode.LINEARIZABLE))
+                  : last;
         }
-        center.check(last.isPresent(), "Serves", () -> client.process + " can't use " + group + " of the ready cluster");
+        center.check(
+            last.isPresent(),
+            "Serves",
+            () -> client.process + " can't use " + group + " of the ready cluster");
         last.ifPresent(this::checkIsLatest);
       }
     }
@@ -121,7 +172,10 @@ final class User {
   private void checkIsLatest(Era serving) {
     for (Era era : histories.eras()) {
       boolean isLater = era.group == serving.group && era.epoch > serving.epoch;
-      center.check(!isLater || site().damage.lastAt > era.beganAt, "RecoveryStays", () -> serving + " serves instead of " + era);
+      center.check(
+          !isLater || site().damage.lastAt > era.beganAt,
+          "RecoveryStays",
+          () -> serving + " serves instead of " + era);
     }
   }
 }

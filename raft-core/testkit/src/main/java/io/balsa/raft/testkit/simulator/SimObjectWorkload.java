@@ -38,7 +38,8 @@ public abstract class SimObjectWorkload<T>
   }
 
   /** Takes the arguments of {@link ReplicatedObject#hosting(Class, Supplier, Codec, int)}. */
-  protected SimObjectWorkload(Class<T> type, Supplier<? extends T> initial, Codec codec, int version) {
+  protected SimObjectWorkload(
+      Class<T> type, Supplier<? extends T> initial, Codec codec, int version) {
     this.type = type;
     this.initial = initial;
     this.codec = codec;
@@ -47,12 +48,14 @@ public abstract class SimObjectWorkload<T>
   }
 
   /** Calls a command in {@link #work}, like {@link ReplicatedObject#async}. */
-  protected final <V> CompletableFuture<V> async(RaftSession<Bytes> session, ReplicatedObject.Call<T, V> call) {
+  protected final <V> CompletableFuture<V> async(
+      RaftSession<Bytes> session, ReplicatedObject.Call<T, V> call) {
     return commands.async(session, call);
   }
 
   /** Like {@link #async}, for methods without a result. */
-  protected final CompletableFuture<Object> runAsync(RaftSession<Bytes> session, ReplicatedObject.VoidCall<T> call) {
+  protected final CompletableFuture<Object> runAsync(
+      RaftSession<Bytes> session, ReplicatedObject.VoidCall<T> call) {
     return async(session, object -> run(call, object));
   }
 
@@ -71,7 +74,8 @@ public abstract class SimObjectWorkload<T>
   @Override
   public final SessionStateMachine<Bytes> create() {
     T object = initial.get();
-    StateMachine<Bytes> typed = ReplicatedObject.hosting(type, () -> object, codec, version).apply(Path.of(""));
+    StateMachine<Bytes> typed =
+        ReplicatedObject.hosting(type, () -> object, codec, version).apply(Path.of(""));
     SessionStateMachine<Bytes> machine = new SessionStateMachine<>(typed, ResultCodec.BYTES);
     objects.put(machine, object);
     return machine;

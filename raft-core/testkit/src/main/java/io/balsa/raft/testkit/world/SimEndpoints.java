@@ -1,9 +1,9 @@
 package io.balsa.raft.testkit.world;
-import io.balsa.raft.model.NodeId;
-import org.jspecify.annotations.Nullable;
-import io.balsa.raft.spi.Transport;
 
+import io.balsa.raft.model.NodeId;
+import io.balsa.raft.spi.Transport;
 import io.balsa.raft.spi.Transport.Dialer;
+import org.jspecify.annotations.Nullable;
 
 /** The simulated network as a server or a client in this process uses it. Endpoints are the names of simulated hosts. */
 public record SimEndpoints(SimNetwork network, SimProcess process) implements Transport.Network {

@@ -1,10 +1,10 @@
 package io.balsa.raft.testkit.application;
-import io.balsa.raft.OfflineLog;
 
 import static io.balsa.raft.testkit.application.TestHost.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.OfflineLog;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.memory.MemoryNetwork;
@@ -107,7 +107,13 @@ final class CommandVersionTest {
     runtime.join(node.removeMember(c.id));
     runtime.advance(PAUSE);
 
-    c.restart().host.useStores(GROUP, (log, snapshots) -> OfflineLog.makeOnlyVoter(log, snapshots, GROUP, c.id, Optional.empty(), Membership::data));
+    c.restart()
+        .host
+        .useStores(
+            GROUP,
+            (log, snapshots) ->
+                OfflineLog.makeOnlyVoter(
+                    log, snapshots, GROUP, c.id, Optional.empty(), Membership::data));
     assertThatThrownBy(() -> c.open(0, all)).hasMessageContaining("Upgrade this node");
   }
 

@@ -210,8 +210,11 @@ final class RestoreTest {
 
     assertThatThrownBy(() -> reader.restore(new ArchivedGroup.Hash(), LogPoint.LATEST))
         .hasMessageContaining("has version 2");
-    var unused = reader.restoreNode(new HashOfVersion2(), LogPoint.LATEST, "t3", log, snapshots, GroupId.DEFAULT, members);
-    assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().version()).isEqualTo(2);
+    var unused =
+        reader.restoreNode(
+            new HashOfVersion2(), LogPoint.LATEST, "t3", log, snapshots, GroupId.DEFAULT, members);
+    assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().version())
+        .isEqualTo(2);
   }
 
   private <R> RaftNode<R> restoreAfterWrites(StateMachine<R> machine) throws IOException {

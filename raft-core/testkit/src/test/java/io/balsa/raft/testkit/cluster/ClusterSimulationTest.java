@@ -22,6 +22,7 @@ final class ClusterSimulationTest {
   @Test
   void seedRepeatsItsEvents() {
     RunScope brief = RunScope.FULL.withFaults(Duration.ofSeconds(5));
-    assertThat(runner.run(5, brief, SeedRunner.Tracing.NONE)).isEqualTo(runner.run(5, brief, SeedRunner.Tracing.NONE));
+    assertThat(runner.run(5, brief, SeedRunner.Tracing.NONE))
+        .isEqualTo(runner.run(5, brief, SeedRunner.Tracing.NONE));
   }
 }

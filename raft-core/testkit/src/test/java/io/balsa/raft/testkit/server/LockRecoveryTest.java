@@ -27,7 +27,8 @@ final class LockRecoveryTest {
   /** Its TTL is longer than any that the hosts know. */
   private LockHold holdThrough(String host) {
     Transport.Dialer dialer =
-        (any, request, timeout) -> cluster.network.dialer().request(isHolderCut ? "" : host, request, timeout);
+        (any, request, timeout) ->
+            cluster.network.dialer().request(isHolderCut ? "" : host, request, timeout);
     ReplicatedLocks locks = cluster.connect(host, dialer).locks().withTtl(ofHours(1));
     for (int i = 0; i < 5; i++) {
       runtime.join(runtime.join(locks.acquire("x")).release());

@@ -49,7 +49,8 @@ final class ManualCluster {
     stop(host);
     MemoryDisk disk = disks.computeIfAbsent(host, any -> new MemoryDisk());
     RaftServer.Builder builder =
-        RaftServer.builder(host, Servers.DATA, (seeds.isEmpty() ? "" : seeds + ",") + host + "=" + host)
+        RaftServer.builder(
+                host, Servers.DATA, (seeds.isEmpty() ? "" : seeds + ",") + host + "=" + host)
             .network(network)
             .environment(runtime, disk)
             .logStore(path -> FileLogStore.on(disk, path, 64 << 10))

@@ -69,11 +69,19 @@ final class MishapTest {
   }
 
   private void useArchives() {
-    servers.settings = (host, builder) -> builder.archive(name -> archives.computeIfAbsent(name, any -> new Archive(new HangingStore(), Optional.empty())), ArchiverConfig.DEFAULT);
+    servers.settings =
+        (host, builder) ->
+            builder.archive(
+                name ->
+                    archives.computeIfAbsent(
+                        name, any -> new Archive(new HangingStore(), Optional.empty())),
+                ArchiverConfig.DEFAULT);
   }
 
   private void assertCloses(String host) {
-    var closed = CompletableFuture.runAsync(servers.server(host)::close, world.newProcess("operator")::spawn);
+    var closed =
+        CompletableFuture.runAsync(
+            servers.server(host)::close, world.newProcess("operator")::spawn);
     assertThat(world.await(closed, 15 * World.SECOND)).isTrue();
     assertThat(closed).isCompleted();
   }
@@ -83,7 +91,8 @@ final class MishapTest {
     useArchives();
     servers.install();
     listsHang = true;
-    assertThatThrownBy(() -> servers.admin().createGroup("new")).hasMessageContaining("the archive of new");
+    assertThatThrownBy(() -> servers.admin().createGroup("new"))
+        .hasMessageContaining("the archive of new");
     servers.wipe("n3");
     servers.admin().deleteGroup("a");
     servers.awaitReady();

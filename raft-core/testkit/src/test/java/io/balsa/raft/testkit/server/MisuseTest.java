@@ -7,34 +7,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
-import io.balsa.raft.ReadMode;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
-import io.balsa.raft.server.RaftClient;
-import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
-import io.balsa.raft.server.wire.LocksWire;
-import io.balsa.raft.spi.Transport;
-import java.net.ConnectException;
-import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.LoggerFactory;
 import io.balsa.raft.Outcome;
+import io.balsa.raft.ReadMode;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.server.LockHold;
+import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftGroup;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.wire.ClientWire.Kind;
 import io.balsa.raft.server.wire.ClientWire.WireRequest;
+import io.balsa.raft.server.wire.ClusterWire.AdminRequest;
+import io.balsa.raft.server.wire.LocksWire;
 import io.balsa.raft.session.RaftSession;
 import io.balsa.raft.session.SessionLimits;
 import io.balsa.raft.session.SessionResult;
 import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.runtime.ManualRuntime;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Clients that break the protocol, and operators who do something unusual. In virtual time. */
 final class MisuseTest {
@@ -48,18 +48,32 @@ final class MisuseTest {
     RaftSession<Bytes> abandoned = runtime.join(group.openSession());
     abandoned.abandon();
 
-    var unused = RaftSession.open(this::sendAndForget, SessionLimits.DEFAULT.withTtl(ofDays(3650)), RaftSession.Timer.SYSTEM);
+    var unused =
+        RaftSession.open(
+            this::sendAndForget,
+            SessionLimits.DEFAULT.withTtl(ofDays(3650)),
+            RaftSession.Timer.SYSTEM);
     runtime.advance(ofSeconds(1));
     runtime.join(group.openSession());
     runtime.advance(ofSeconds(80));
 
-    assertThat(runtime.join(cluster.node("a", "g").propose(SessionStateMachine.closing(abandoned.id()))))
-        .isInstanceOfSatisfying(Outcome.Committed.class, committed -> assertThat(committed.result()).isInstanceOf(SessionResult.Expired.class));
+    assertThat(
+            runtime.join(
+                cluster.node("a", "g").propose(SessionStateMachine.closing(abandoned.id()))))
+        .isInstanceOfSatisfying(
+            Outcome.Committed.class,
+            committed -> assertThat(committed.result()).isInstanceOf(SessionResult.Expired.class));
   }
 
   private CompletableFuture<Outcome<SessionResult<Bytes>>> sendAndForget(Bytes command) {
-    WireRequest request = WireRequest.newBuilder().setKind(Kind.PROPOSE).setGroup("g").setBody(ByteString.copyFrom(command.toByteArray())).build();
-    var unused = cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(1));
+    WireRequest request =
+        WireRequest.newBuilder()
+            .setKind(Kind.PROPOSE)
+            .setGroup("g")
+            .setBody(ByteString.copyFrom(command.toByteArray()))
+            .build();
+    var unused =
+        cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(1));
     return new CompletableFuture<>();
   }
 
@@ -69,16 +83,19 @@ final class MisuseTest {
     for (String host : List.of("a", "b", "c")) {
       cluster.start(host, builder -> builder.group("new", directory -> new Servers.Counter()));
       runtime.advance(ofSeconds(10));
-      assertThat(cluster.servers.values()).allSatisfy(server -> assertThat(server.whyNotReady()).isEmpty());
+      assertThat(cluster.servers.values())
+          .allSatisfy(server -> assertThat(server.whyNotReady()).isEmpty());
       cluster.awaitReady(host);
     }
-    assertThat(runtime.join(cluster.server("a").group("new").propose(Bytes.ofLong(1)))).isEqualTo(Bytes.ofLong(1));
+    assertThat(runtime.join(cluster.server("a").group("new").propose(Bytes.ofLong(1))))
+        .isEqualTo(Bytes.ofLong(1));
   }
 
   @Test
   void locksThatAreCreatedAgainOutwaitTheFormerHolds() {
     cluster.install(builder -> builder.timeout(ofMinutes(2)), "a");
-    LockHold first = runtime.join(cluster.connect("a").locks().withTtl(Duration.ofHours(1)).acquire("x"));
+    LockHold first =
+        runtime.join(cluster.connect("a").locks().withTtl(Duration.ofHours(1)).acquire("x"));
     RaftServer server = cluster.server("a");
 
     server.admin().deleteGroup("balsa.locks");
@@ -103,26 +120,37 @@ final class MisuseTest {
       logger.detachAppender(lines);
       logger.setLevel(null);
     }
-    assertThat(lines.list).extracting(ILoggingEvent::getFormattedMessage).filteredOn(line -> line.contains("lonely")).hasSizeBetween(1, 3).allMatch(line -> line.contains("[b, c]"));
+    assertThat(lines.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .filteredOn(line -> line.contains("lonely"))
+        .hasSizeBetween(1, 3)
+        .allMatch(line -> line.contains("[b, c]"));
   }
 
   @Test
   void longPollsLeaveRoomInAConnectionForTheLocks() {
     cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
     AtomicLong room = new AtomicLong(32 << 20); // like a connection of Netty's dialer
-    Transport.Dialer dialer = (host, request, timeout) -> {
-      long size = request.size() + 1024L;
-      if (room.get() < size) {
-        return CompletableFuture.failedFuture(new ConnectException("too many requests are in flight"));
-      }
-      room.addAndGet(-size);
-      return cluster.network.dialer().request(host, request, timeout).whenComplete((response, failure) -> room.addAndGet(size));
-    };
+    Transport.Dialer dialer =
+        (host, request, timeout) -> {
+          long size = request.size() + 1024L;
+          if (room.get() < size) {
+            return CompletableFuture.failedFuture(
+                new ConnectException("too many requests are in flight"));
+          }
+          room.addAndGet(-size);
+          return cluster
+              .network
+              .dialer()
+              .request(host, request, timeout)
+              .whenComplete((response, failure) -> room.addAndGet(size));
+        };
     RaftClient client = cluster.connect("a", dialer);
     runtime.join(client.group("g").propose(Bytes.ofLong(0)));
     for (int poll = 0; poll < 3; poll++) {
       int size = (int) Math.min(16_000_000, room.get() - 1100);
-      var unused = client.group("g").awaitChange(Bytes.wrap(new byte[size]), Bytes.ofLong(0), ofSeconds(5));
+      var unused =
+          client.group("g").awaitChange(Bytes.wrap(new byte[size]), Bytes.ofLong(0), ofSeconds(5));
       runtime.advance(Duration.ofMillis(300));
     }
     assertThat(runtime.await(client.locks().acquire("x"), ofSeconds(1))).isTrue();
@@ -132,9 +160,13 @@ final class MisuseTest {
   void serverClosesAlthoughAClosingTaskFails() {
     cluster.install(builder -> {}, "a");
     RaftServer server = cluster.server("a");
-    server.group("g").client().beforeClose(() -> {
-      throw new IllegalStateException("thrown by the test");
-    });
+    server
+        .group("g")
+        .client()
+        .beforeClose(
+            () -> {
+              throw new IllegalStateException("thrown by the test");
+            });
     server.close();
     assertThat(server.stopped()).isCompleted();
   }
@@ -143,10 +175,15 @@ final class MisuseTest {
   void closeThatFailsOnAThreadOfTheHostCanBeRepeated() {
     cluster.install(builder -> {}, "a");
     RaftServer server = cluster.server("a");
-    var refused = cluster.node("a", "balsa.locks").query(ReadMode.LINEARIZABLE, () -> {
-      server.close();
-      return true;
-    });
+    var refused =
+        cluster
+            .node("a", "balsa.locks")
+            .query(
+                ReadMode.LINEARIZABLE,
+                () -> {
+                  server.close();
+                  return true;
+                });
     assertThatThrownBy(() -> runtime.join(refused)).hasMessageContaining("deadlock");
     server.close();
     assertThat(server.stopped()).isCompleted();
@@ -154,15 +191,27 @@ final class MisuseTest {
 
   @Test
   void reportsDoNotGrowWithPurgedGroups() {
-    cluster.install(builder -> builder.retention(ofSeconds(1)).group("declared", directory -> new Servers.Counter()).groups((name, directory) -> new Servers.Counter()), "a");
+    cluster.install(
+        builder ->
+            builder
+                .retention(ofSeconds(1))
+                .group("declared", directory -> new Servers.Counter())
+                .groups((name, directory) -> new Servers.Counter()),
+        "a");
     RaftServer server = cluster.server("a");
     server.admin().createGroup("temporary");
     server.admin().deleteGroup("temporary");
     server.admin().deleteGroup("declared");
     runtime.advance(ofSeconds(5));
 
-    WireRequest request = WireRequest.newBuilder().setKind(Kind.ADMINISTER).setBody(AdminRequest.newBuilder().setReport(true).build().toByteString()).build();
-    Bytes report = runtime.join(cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(5)));
+    WireRequest request =
+        WireRequest.newBuilder()
+            .setKind(Kind.ADMINISTER)
+            .setBody(AdminRequest.newBuilder().setReport(true).build().toByteString())
+            .build();
+    Bytes report =
+        runtime.join(
+            cluster.network.dialer().request("a", Bytes.wrap(request.toByteArray()), ofSeconds(5)));
     assertThat(report.toUtf8()).contains("balsa.locks").doesNotContain("temporary");
     assertThat(server.admin().status().pending()).isEmpty();
   }
@@ -178,12 +227,25 @@ final class MisuseTest {
 
     LocksWire.Expire.Builder guesses = LocksWire.Expire.newBuilder();
     for (int index = 0; index < 100; index++) {
-      guesses.addLeasesBuilder().setOpenedAt(index).setSequence(Long.MAX_VALUE).setTtlNanos(ofMinutes(1).toNanos());
+      guesses
+          .addLeasesBuilder()
+          .setOpenedAt(index)
+          .setSequence(Long.MAX_VALUE)
+          .setTtlNanos(ofMinutes(1).toNanos());
     }
-    Bytes expire = Bytes.wrap(LocksWire.Command.newBuilder().setExpire(guesses).build().toByteArray());
-    assertThat(runtime.await(cluster.connect("c").group("balsa.locks").propose(expire), ofSeconds(5))).isTrue();
-    WireRequest bare = WireRequest.newBuilder().setKind(Kind.PROPOSE).setGroup("balsa.locks").setBody(ByteString.copyFrom(SessionStateMachine.withoutSession(expire).toByteArray())).build();
-    runtime.join(cluster.network.dialer().request("c", Bytes.wrap(bare.toByteArray()), ofSeconds(1)));
+    Bytes expire =
+        Bytes.wrap(LocksWire.Command.newBuilder().setExpire(guesses).build().toByteArray());
+    assertThat(
+            runtime.await(cluster.connect("c").group("balsa.locks").propose(expire), ofSeconds(5)))
+        .isTrue();
+    WireRequest bare =
+        WireRequest.newBuilder()
+            .setKind(Kind.PROPOSE)
+            .setGroup("balsa.locks")
+            .setBody(ByteString.copyFrom(SessionStateMachine.withoutSession(expire).toByteArray()))
+            .build();
+    runtime.join(
+        cluster.network.dialer().request("c", Bytes.wrap(bare.toByteArray()), ofSeconds(1)));
     assertThat(runtime.join(survivor.locks().tryAcquire("x", Duration.ZERO))).isEmpty();
   }
 
@@ -191,7 +253,8 @@ final class MisuseTest {
   void blockingCallInAContinuationIsRefused() {
     cluster.install(builder -> builder.group("g", directory -> new Servers.Counter()), "a");
     RaftClient client = cluster.connect("a");
-    for (Runnable call : List.<Runnable>of(() -> client.admin().status(), () -> client.locks().get("x").lock())) {
+    for (Runnable call :
+        List.<Runnable>of(() -> client.admin().status(), () -> client.locks().get("x").lock())) {
       var continued = client.group("g").propose(Bytes.ofLong(1)).thenRun(call);
       assertThatThrownBy(() -> runtime.join(continued)).hasMessageContaining("continuation");
     }

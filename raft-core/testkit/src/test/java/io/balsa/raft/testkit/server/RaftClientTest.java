@@ -123,7 +123,6 @@ final class RaftClientTest {
     var commands = Stream.generate(() -> group.propose(DRAW)).limit(256).toList();
     assertThat(dialed).hasSize(256).containsOnly(find(true));
     assertThat(commands.stream().map(runtime::join)).doesNotHaveDuplicates();
-    
   }
 
   /** A client that waits for the timeout of its attempt loses its locks. */
@@ -216,7 +215,8 @@ final class RaftClientTest {
             .setGroup(GROUP)
             .setBody(ByteString.copyFrom(SessionStateMachine.closing(victim.id()).toByteArray()))
             .build();
-    Bytes response = runtime.join(request("a", Bytes.wrap(closing.toByteArray()), client.timeout()));
+    Bytes response =
+        runtime.join(request("a", Bytes.wrap(closing.toByteArray()), client.timeout()));
     assertThat(response.toUtf8()).contains("only close its own session");
     assertThat(runtime.join(victim.propose(DRAW)).getLong(0)).isEqualTo(2);
   }
@@ -238,7 +238,11 @@ final class RaftClientTest {
           public void after(long nanos, Runnable task) {}
         };
     RaftSession<Bytes> hasty =
-        runtime.join(RaftSession.open(new SessionGateway<>(node("a"), SessionLimits.DEFAULT, command -> false)::propose, SessionLimits.DEFAULT, fast));
+        runtime.join(
+            RaftSession.open(
+                new SessionGateway<>(node("a"), SessionLimits.DEFAULT, command -> false)::propose,
+                SessionLimits.DEFAULT,
+                fast));
     for (int i = 0; i < 50; i++) {
       runtime.join(hasty.propose(DRAW));
     }
@@ -310,8 +314,7 @@ final class RaftClientTest {
   void sessionsAndLocksWorkAlthoughCallsFillTheClient() {
     Bytes large = Bytes.wrap(new byte[(1 << 20) - 512]);
     var queries =
-        Stream.generate(
-                () -> client.group("absent").query(ReadMode.LOCAL, large))
+        Stream.generate(() -> client.group("absent").query(ReadMode.LOCAL, large))
             .limit(64)
             .toList();
     cluster.install(RaftClientTest::declare, "a");
@@ -364,7 +367,9 @@ final class RaftClientTest {
   void sessionThatACommandHasNamedOutlastsIdleTime() {
     start("a");
     List<RaftSession<Bytes>> named = new ArrayList<>();
-    runtime.join(group.proposeInSession(session -> named.add(session) ? DRAW : Bytes.EMPTY, client.timeout()));
+    runtime.join(
+        group.proposeInSession(
+            session -> named.add(session) ? DRAW : Bytes.EMPTY, client.timeout()));
     runtime.advance(Duration.ofSeconds(130));
     assertThat(named.get(0).ended()).isNotDone();
 

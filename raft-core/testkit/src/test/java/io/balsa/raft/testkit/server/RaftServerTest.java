@@ -49,15 +49,19 @@ final class RaftServerTest {
   @Test
   void hostsWaitForTheBootstrapAndThenCreateTheirGroups() {
     FIRST.forEach(servers::start);
-    assertThatThrownBy(() -> servers.add("a", 1)).rootCause().hasMessageContaining("RaftAdmin.bootstrap");
+    assertThatThrownBy(() -> servers.add("a", 1))
+        .rootCause()
+        .hasMessageContaining("RaftAdmin.bootstrap");
     assertThat(servers.server("n1").whyNotReady()).isPresent();
 
     servers.admin().bootstrap();
     servers.awaitReady();
     assertThat(servers.add("a", 5)).isEqualTo(5);
-    assertThat(world.join(servers.server("n2").group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(6);
+    assertThat(world.join(servers.server("n2").group("a").propose(Bytes.ofLong(1))).getLong(0))
+        .isEqualTo(6);
     assertThat(servers.server("n1").whyNotReady()).isEmpty();
-    assertThat(servers.admin().status().toString()).contains("3 replicas: ready", "n3    n3        up");
+    assertThat(servers.admin().status().toString())
+        .contains("3 replicas: ready", "n3    n3        up");
   }
 
   @Test
@@ -70,9 +74,12 @@ final class RaftServerTest {
     servers.admin().removeHost("n2");
     servers.awaitReady();
     servers.crash("n1", "n2");
-    assertThat(servers.admin().status().hosts()).extracting(ClusterStatus.Host::name).containsExactly("n3", "n4", "n5");
+    assertThat(servers.admin().status().hosts())
+        .extracting(ClusterStatus.Host::name)
+        .containsExactly("n3", "n4", "n5");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
-    assertThatThrownBy(() -> servers.admin().removeHost("n3")).hasMessageContaining("no host can take");
+    assertThatThrownBy(() -> servers.admin().removeHost("n3"))
+        .hasMessageContaining("no host can take");
   }
 
   @Test
@@ -127,7 +134,8 @@ final class RaftServerTest {
 
     servers.seeds = "n1=n1,n2=n2";
     servers.wipe("n1");
-    assertThat(world.join(servers.server("n1").group("a").propose(Bytes.ofLong(5))).getLong(0)).isEqualTo(1005);
+    assertThat(world.join(servers.server("n1").group("a").propose(Bytes.ofLong(5))).getLong(0))
+        .isEqualTo(1005);
     servers.awaitReady();
   }
 
@@ -137,10 +145,17 @@ final class RaftServerTest {
     addHosts("n4", "n5");
     ClusterStatus status = servers.admin().status();
     List<String> down = places(status, "balsa.metadata").subList(0, 2);
-    String group = Servers.GROUPS.stream().filter(name -> !places(status, name).containsAll(down)).findFirst().orElseThrow();
+    String group =
+        Servers.GROUPS.stream()
+            .filter(name -> !places(status, name).containsAll(down))
+            .findFirst()
+            .orElseThrow();
 
     status.hosts().forEach(host -> servers.crash(host.name()));
-    status.hosts().stream().map(ClusterStatus.Host::name).filter(host -> !down.contains(host)).forEach(servers::start);
+    status.hosts().stream()
+        .map(ClusterStatus.Host::name)
+        .filter(host -> !down.contains(host))
+        .forEach(servers::start);
     assertThat(servers.add(group, 1)).isEqualTo(1001);
     assertThat(servers.admin().status().pending()).contains("balsa.metadata has no leader");
   }
@@ -157,7 +172,10 @@ final class RaftServerTest {
     servers.admin().addHost("n4", "n4");
     world.sleep(30 * World.SECOND);
     ClusterStatus status = servers.admin().status();
-    assertThat(status.pending()).singleElement().asString().contains(HostIdentity.format(other), HostIdentity.format(status.cluster()));
+    assertThat(status.pending())
+        .singleElement()
+        .asString()
+        .contains(HostIdentity.format(other), HostIdentity.format(status.cluster()));
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
@@ -169,8 +187,11 @@ final class RaftServerTest {
     servers.seeds = "n3=n3";
     bootstrapAlone("n3", "b");
 
-    assertThatThrownBy(() -> servers.add("a", 5)).rootCause().hasMessageContaining("n3 belongs to cluster");
-    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("n3 belongs to cluster");
+    assertThatThrownBy(() -> servers.add("a", 5))
+        .rootCause()
+        .hasMessageContaining("n3 belongs to cluster");
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a"))
+        .hasMessageContaining("n3 belongs to cluster");
     servers.seeds = "n1=n1,n2=n2,n3=n3";
     Stream.of("n1", "n2").forEach(servers::start);
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
@@ -181,11 +202,17 @@ final class RaftServerTest {
     servers.install();
     addHosts("n4", "n5");
     Stream.of("n1", "n5")
-        .map(host -> CompletableFuture.runAsync(() -> servers.connect(host).admin().createGroup("new"), world.newProcess("admin")::spawn))
+        .map(
+            host ->
+                CompletableFuture.runAsync(
+                    () -> servers.connect(host).admin().createGroup("new"),
+                    world.newProcess("admin")::spawn))
         .toList()
         .forEach(world::join);
     servers.awaitReady();
-    assertThat(servers.admin().status().groups()).filteredOn(group -> group.name().equals("new")).hasSize(1);
+    assertThat(servers.admin().status().groups())
+        .filteredOn(group -> group.name().equals("new"))
+        .hasSize(1);
   }
 
   @Test
@@ -199,7 +226,11 @@ final class RaftServerTest {
     assertThat(servers.add("a", 1)).isEqualTo(1001);
 
     servers.admin().deleteGroup("a");
-    assertThat(world.await(() -> FIRST.stream().allMatch(host -> servers.stored(host) == 4), 180 * World.SECOND)).isTrue();
+    assertThat(
+            world.await(
+                () -> FIRST.stream().allMatch(host -> servers.stored(host) == 4),
+                180 * World.SECOND))
+        .isTrue();
     assertThatThrownBy(() -> servers.admin().undeleteGroup("a")).hasMessageContaining("is gone");
     servers.admin().createGroup("a");
     assertThat(servers.add("a", 1)).isEqualTo(1);
@@ -211,9 +242,12 @@ final class RaftServerTest {
     world.sleep(World.SECOND);
     servers.wipe("n2");
     servers.crash("n3");
-    assertThatThrownBy(() -> servers.admin().recover(List.of("n2"))).hasMessageContaining("n3 doesn't answer");
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2")))
+        .hasMessageContaining("n3 doesn't answer");
 
-    assertThat(servers.admin().recover(List.of("n2", "n3"))).containsAll(Servers.GROUPS).contains("balsa.metadata");
+    assertThat(servers.admin().recover(List.of("n2", "n3")))
+        .containsAll(Servers.GROUPS)
+        .contains("balsa.metadata");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
     servers.start("n3");
     assertThat(servers.admin().recover(List.of())).isEmpty();
@@ -250,7 +284,8 @@ final class RaftServerTest {
   @Test
   void recoveryDoesNotOverruleAMajorityThatOnlyTheAdministratorCannotReach() {
     servers.install();
-    servers.network.cut(List.of(new Link("client", "n2"), new Link("client", "n3")), 120 * World.SECOND);
+    servers.network.cut(
+        List.of(new Link("client", "n2"), new Link("client", "n3")), 120 * World.SECOND);
     assertThat(servers.admin().recover(List.of("n2", "n3"))).isEmpty();
     servers.network.healAll();
     servers.awaitReady();
@@ -258,7 +293,11 @@ final class RaftServerTest {
 
   @Test
   void witnessAndOneDataHostKeepTheGroupsAvailable() {
-    servers.settings = (host, builder) -> Optional.of(builder).filter(any -> host.equals("n3")).ifPresent(RaftServer.Builder::witness);
+    servers.settings =
+        (host, builder) ->
+            Optional.of(builder)
+                .filter(any -> host.equals("n3"))
+                .ifPresent(RaftServer.Builder::witness);
     servers.install();
     servers.crash("n1");
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
@@ -273,7 +312,8 @@ final class RaftServerTest {
   void configurationCanDetermineTheHosts() {
     servers.settings = (host, builder) -> builder.hosts(servers.seeds);
     servers.install();
-    assertThat(world.join(servers.start("n4").group("a").propose(Bytes.ofLong(0))).getLong(0)).isEqualTo(1000);
+    assertThat(world.join(servers.start("n4").group("a").propose(Bytes.ofLong(0))).getLong(0))
+        .isEqualTo(1000);
     assertThat(servers.stored("n4")).isZero();
 
     servers.seeds += ",n4=n4";
@@ -283,13 +323,16 @@ final class RaftServerTest {
     }
     servers.awaitReady();
     assertThat(servers.stored("n4")).isPositive();
-    assertThatThrownBy(() -> servers.admin().removeHost("n4")).hasMessageContaining("configuration");
+    assertThatThrownBy(() -> servers.admin().removeHost("n4"))
+        .hasMessageContaining("configuration");
   }
 
   @Test
   void newClusterRestoresArchivedGroupsInsteadOfCreatingThem() {
     Map<String, Archive> archives = new HashMap<>();
-    Function<String, Archive> archive = name -> archives.computeIfAbsent(name, any -> new Archive(new MapStore(), Optional.empty()));
+    Function<String, Archive> archive =
+        name ->
+            archives.computeIfAbsent(name, any -> new Archive(new MapStore(), Optional.empty()));
     servers.settings = (host, builder) -> builder.archive(archive, ArchiverConfig.DEFAULT);
     servers.install();
     world.sleep(5 * World.SECOND);
@@ -298,7 +341,8 @@ final class RaftServerTest {
     RaftClient client = servers.connect("n1");
     client.admin().bootstrap();
     assertThatThrownBy(() -> client.admin().createGroup("a")).hasMessageContaining("restoreGroup");
-    Stream.concat(Servers.GROUPS.stream(), Stream.of("balsa.locks")).forEach(group -> client.admin().restoreGroup(group, Instant.MAX));
+    Stream.concat(Servers.GROUPS.stream(), Stream.of("balsa.locks"))
+        .forEach(group -> client.admin().restoreGroup(group, Instant.MAX));
     client.admin().awaitReady(Servers.PATIENCE);
     assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1001);
 
@@ -312,16 +356,22 @@ final class RaftServerTest {
   void remoteClientsMayOnlyReadTheStatusByDefault() {
     servers.settings = (host, builder) -> builder.allowAdministration(certificate -> false);
     FIRST.forEach(servers::start);
-    assertThatThrownBy(() -> servers.admin().bootstrap()).hasMessageContaining("allowAdministration");
+    assertThatThrownBy(() -> servers.admin().bootstrap())
+        .hasMessageContaining("allowAdministration");
     servers.server("n1").admin().bootstrap();
     servers.awaitReady();
-    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("allowAdministration");
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a"))
+        .hasMessageContaining("allowAdministration");
   }
 
   @Test
   void longPollEndsAtAChange() {
     servers.install();
-    var change = servers.client().group("a").awaitChange(Bytes.EMPTY, Bytes.ofLong(1000), Duration.ofSeconds(5));
+    var change =
+        servers
+            .client()
+            .group("a")
+            .awaitChange(Bytes.EMPTY, Bytes.ofLong(1000), Duration.ofSeconds(5));
     assertThat(world.await(change, World.SECOND)).isFalse();
     servers.add("a", 1);
     assertThat(world.await(change, World.SECOND)).isTrue();
@@ -344,7 +394,8 @@ final class RaftServerTest {
     servers.install();
     servers.crash("n2", "n3");
     servers.stallAgent("n1", 50 * World.SECOND);
-    assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3"))).hasMessageContaining("not finished");
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3")))
+        .hasMessageContaining("not finished");
 
     servers.network.cut(LinkSets.between(List.of("n1"), List.of("n2", "n3")), 30 * World.SECOND);
     Stream.of("n2", "n3").forEach(servers::start);
@@ -389,18 +440,21 @@ final class RaftServerTest {
     String voter = places(servers.admin().status(), "balsa.metadata").get(0);
     List<String> learners = FIRST.stream().filter(host -> !host.equals(voter)).toList();
     servers.crash(voter, learners.get(1));
-    assertThatThrownBy(() -> servers.admin().recover(List.of(voter, learners.get(1)))).hasMessageContaining("not finished");
+    assertThatThrownBy(() -> servers.admin().recover(List.of(voter, learners.get(1))))
+        .hasMessageContaining("not finished");
 
     servers.start(learners.get(1));
     world.sleep(10 * World.SECOND);
-    assertThat(servers.admin().status().pending()).anyMatch(line -> line.startsWith(learners.get(1)) && line.contains("call recover"));
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.startsWith(learners.get(1)) && line.contains("call recover"));
   }
 
   @Test
   void idleFormerMajorityKeepsRunningWhenItMeetsARecoveredReplica() {
     servers.install();
     world.sleep(15 * World.SECOND);
-    servers.network.cut(LinkSets.between(List.of("client", "n3"), List.of("n1", "n2")), World.FOREVER);
+    servers.network.cut(
+        LinkSets.between(List.of("client", "n3"), List.of("n1", "n2")), World.FOREVER);
     servers.admin().recover(List.of("n1", "n2"));
 
     servers.network.healAll();
@@ -415,7 +469,8 @@ final class RaftServerTest {
     recoverAlone("n2", "n1", "n3");
     Stream.of("n1", "n3").forEach(servers::start);
     world.sleep(10 * World.SECOND);
-    assertThat(servers.admin().status().pending()).anyMatch(line -> line.contains("[n1] and [n2] follow different recoveries"));
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("[n1] and [n2] follow different recoveries"));
 
     servers.wipe("n1", "n3");
     servers.awaitReady();
@@ -445,7 +500,8 @@ final class RaftServerTest {
   @Test
   void refilledHostThatLeadsBeforeItsDirectoryIsRecordedBecomesReady() {
     Map<String, RaftNode<?>> nodes = new HashMap<>();
-    servers.settings = (host, builder) -> builder.onOpen((group, node) -> nodes.put(group + host, node));
+    servers.settings =
+        (host, builder) -> builder.onOpen((group, node) -> nodes.put(group + host, node));
     servers.install();
     servers.wipe("n1");
     CompletableFuture<String> promoter = new CompletableFuture<>();
@@ -453,7 +509,10 @@ final class RaftServerTest {
         () -> {
           for (String host : List.of("n2", "n3")) {
             NodeStatus status = Objects.requireNonNull(nodes.get("a" + host)).status();
-            if (status.isLeader() && status.membership().isJoint() && status.membership().voters().size() == 3 && promoter.complete(host)) {
+            if (status.isLeader()
+                && status.membership().isJoint()
+                && status.membership().voters().size() == 3
+                && promoter.complete(host)) {
               servers.network.cut(List.of(new Link("n1", host)), World.FOREVER);
             }
           }
@@ -476,7 +535,10 @@ final class RaftServerTest {
     servers.crash("n1", "n2", "n3");
     FIRST.forEach(servers::start);
     world.sleep(10 * World.SECOND);
-    assertThat(servers.admin().status().pending()).singleElement().asString().contains("lower the number of replicas");
+    assertThat(servers.admin().status().pending())
+        .singleElement()
+        .asString()
+        .contains("lower the number of replicas");
 
     servers.admin().setReplicas(2);
     servers.awaitReady();
@@ -509,6 +571,10 @@ final class RaftServerTest {
   }
 
   private static List<String> places(ClusterStatus status, String group) {
-    return status.groups().stream().filter(each -> each.name().equals(group)).findAny().orElseThrow().places();
+    return status.groups().stream()
+        .filter(each -> each.name().equals(group))
+        .findAny()
+        .orElseThrow()
+        .places();
   }
 }

@@ -1,44 +1,45 @@
 package io.balsa.raft.testkit.server;
-import io.balsa.raft.file.FileSnapshotStore;
-import io.balsa.raft.model.GroupId;
-import io.balsa.raft.spi.LogStore;
-import io.balsa.raft.model.Membership;
-import io.balsa.raft.model.NodeId;
+
 import io.balsa.raft.OfflineLog;
-import java.util.Optional;
 import io.balsa.raft.RaftHost;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.ReadMode;
-import io.balsa.raft.session.SessionStateMachine;
-import io.balsa.raft.spi.SnapshotStore;
-import io.balsa.raft.server.RaftClient;
-import io.balsa.raft.session.SessionStateMachine.ResultCodec;
-import java.util.function.BiConsumer;
-import io.balsa.raft.model.Bytes;
-import java.util.concurrent.CompletableFuture;
-import java.io.DataInputStream;
-import io.balsa.raft.file.disk.Disk;
-import java.time.Duration;
-import io.balsa.raft.model.EntryId;
 import io.balsa.raft.file.FileLogStore;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.file.Path;
-import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.file.FileSnapshotStore;
+import io.balsa.raft.file.disk.Disk;
+import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.Membership;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
+import io.balsa.raft.model.SnapshotMeta;
+import io.balsa.raft.server.RaftAdmin;
+import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.session.SessionStateMachine;
+import io.balsa.raft.session.SessionStateMachine.ResultCodec;
+import io.balsa.raft.spi.LogStore;
+import io.balsa.raft.spi.Snapshot;
+import io.balsa.raft.spi.SnapshotStore;
+import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.testkit.world.SimDisk;
 import io.balsa.raft.testkit.world.SimEndpoints;
 import io.balsa.raft.testkit.world.SimNetwork;
 import io.balsa.raft.testkit.world.SimProcess;
-import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.model.SnapshotMeta;
-import io.balsa.raft.spi.StateMachine;
-import java.util.TreeMap;
 import io.balsa.raft.testkit.world.World;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** Simulated servers with counters. The first three are each other's seeds. */
 final class Servers {
@@ -86,7 +87,8 @@ final class Servers {
 
   Servers(World world) {
     this.world = world;
-    network = new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
+    network =
+        new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
   }
 
   /** Starts and bootstraps the first hosts, and lets each group count to 1,000. */
@@ -146,7 +148,10 @@ final class Servers {
 
   RaftClient connect(String endpoints) {
     SimProcess process = world.newProcess("client");
-    return RaftClient.builder(endpoints).network(new SimEndpoints(network, process)).runtime(process).connect();
+    return RaftClient.builder(endpoints)
+        .network(new SimEndpoints(network, process))
+        .runtime(process)
+        .connect();
   }
 
   RaftClient client() {
@@ -178,9 +183,14 @@ final class Servers {
     SimProcess process = world.newProcess("operator");
     Disk files = disk(host).mount(process);
     Path root = DATA.resolve("superseded");
-    List<Long> sums = files.list(root).stream()
-        .map(name -> world.join(CompletableFuture.supplyAsync(() -> sumOf(host, process, files, root.resolve(name)), process::spawn)))
-        .toList();
+    List<Long> sums =
+        files.list(root).stream()
+            .map(
+                name ->
+                    world.join(
+                        CompletableFuture.supplyAsync(
+                            () -> sumOf(host, process, files, root.resolve(name)), process::spawn)))
+            .toList();
     process.crash();
     return sums;
   }
@@ -190,9 +200,11 @@ final class Servers {
     LogStore log = FileLogStore.on(files, copy.resolve("log"), 1 << 20);
     SnapshotStore snapshots = FileSnapshotStore.on(files, copy.resolve("snapshots"));
     GroupId group = log.groups().firstKey();
-    var unused = OfflineLog.makeOnlyVoter(log, snapshots, group, self, Optional.empty(), Membership::data);
+    var unused =
+        OfflineLog.makeOnlyVoter(log, snapshots, group, self, Optional.empty(), Membership::data);
     log.close();
-    SimNetwork isolated = new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
+    SimNetwork isolated =
+        new SimNetwork(world, new SimNetwork.Quality(World.MILLI, true, 0, 0, 0, World.SECOND));
     try (RaftHost alone =
         RaftHost.builder(self)
             .runtime(process)
@@ -201,7 +213,9 @@ final class Servers {
             .snapshotStore(snapshots)
             .start()) {
       Counter counter = new Counter();
-      RaftNode<?> node = alone.openGroup(group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
+      RaftNode<?> node =
+          alone.openGroup(
+              group, SessionStateMachine.of(counter, ResultCodec.BYTES), Membership.NONE);
       return world.join(node.query(ReadMode.LOCAL, () -> counter.value));
     }
   }

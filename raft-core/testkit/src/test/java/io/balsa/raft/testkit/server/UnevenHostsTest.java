@@ -43,7 +43,9 @@ final class UnevenHostsTest {
     servers.install();
     RaftServer server = servers.server("n1");
     servers.stallAgent("n1", 600 * World.SECOND);
-    var call = CompletableFuture.runAsync(() -> server.admin().createGroup("new"), world.newProcess("operator")::spawn);
+    var call =
+        CompletableFuture.runAsync(
+            () -> server.admin().createGroup("new"), world.newProcess("operator")::spawn);
     assertThat(world.await(call, 60 * World.SECOND)).isTrue();
   }
 
@@ -57,7 +59,10 @@ final class UnevenHostsTest {
     servers.awaitReady();
     ClusterStatus.Group group =
         servers.admin().status().groups().stream()
-            .filter(each -> Servers.GROUPS.contains(each.name()) && each.places().containsAll(List.of("n4", "n5")))
+            .filter(
+                each ->
+                    Servers.GROUPS.contains(each.name())
+                        && each.places().containsAll(List.of("n4", "n5")))
             .findFirst()
             .orElseThrow();
     String third = group.places().stream().filter(FIRST::contains).findAny().orElseThrow();
@@ -66,7 +71,11 @@ final class UnevenHostsTest {
     world.sleep(5 * World.SECOND);
 
     servers.crash(third);
-    servers.network.cut(FIRST.stream().flatMap(host -> Stream.of(new Link(host, "n4"), new Link("n4", host))).toList(), World.FOREVER);
+    servers.network.cut(
+        FIRST.stream()
+            .flatMap(host -> Stream.of(new Link(host, "n4"), new Link("n4", host)))
+            .toList(),
+        World.FOREVER);
     servers.start("n4");
     servers.admin().recover(List.of(third, "n5"));
     assertThat(servers.add(group.name(), 1)).isEqualTo(1001);
@@ -84,11 +93,19 @@ final class UnevenHostsTest {
 
     servers.wipe("n1");
     world.sleep(10 * World.SECOND);
-    assertThat(servers.admin().status().groups()).filteredOn(group -> Servers.GROUPS.contains(group.name())).noneMatch(group -> group.ready().contains("n1"));
+    assertThat(servers.admin().status().groups())
+        .filteredOn(group -> Servers.GROUPS.contains(group.name()))
+        .noneMatch(group -> group.ready().contains("n1"));
   }
 
   private List<String> leaderFirst() {
-    String leader = servers.admin().status().groups().stream().filter(group -> group.name().equals("balsa.metadata")).findAny().orElseThrow().leader().orElseThrow();
+    String leader =
+        servers.admin().status().groups().stream()
+            .filter(group -> group.name().equals("balsa.metadata"))
+            .findAny()
+            .orElseThrow()
+            .leader()
+            .orElseThrow();
     return Stream.concat(Stream.of(leader), FIRST.stream()).distinct().toList();
   }
 

@@ -129,7 +129,7 @@ final class UpgradeTest {
     lead("a");
     runtime.join(a.orders.put(1L, new Order(1, null)));
     assertRefused(a.orders.put(2L, new Order(2, "SALE")), "Upgrade and start [c]");
-    
+
     assertThat(node("c").stopped()).isNotDone();
 
     Maps<Order> c = start("c", NEW);
@@ -198,11 +198,9 @@ final class UpgradeTest {
     Maps<Order> client = client(NEW);
     runtime.join(client.orders.put(1L, new Order(1, null)));
     assertRefused(client.orders.put(1L, new Order(1, "SALE")), "upgrade the hosts first");
-    
 
     start("a", NEW);
     runtime.join(client.orders.put(1L, new Order(1, "SALE")));
-    
   }
 
   @Test
@@ -294,13 +292,15 @@ final class UpgradeTest {
 
   @Test
   void stateThatCannotBeStoredWholeStopsTheNode() {
-    cluster.install(builder -> builder.group("orders", ReplicatedObject.hosting(Names.class, ReversedNames::new)), "a");
+    cluster.install(
+        builder ->
+            builder.group("orders", ReplicatedObject.hosting(Names.class, ReversedNames::new)),
+        "a");
     var names = ReplicatedObject.of(cluster.server("a").group("orders"), Names.class);
     runtime.join(names.runAsync(all -> all.add("x")));
     assertThatThrownBy(() -> runtime.join(node("a").takeSnapshot()))
         .hasStackTraceContaining("can't be stored whole");
     assertThat(node("a").stopped()).isCompletedExceptionally();
-    
   }
 
   /** The oracle is the set of acknowledged orders, which each replica must have at the end. */
@@ -341,7 +341,12 @@ final class UpgradeTest {
   @Test
   void mapOfProtobufMessagesWaitsForTheLastHost() {
     IntFunction<Consumer<RaftServer.Builder>> release =
-        version -> builder -> builder.group("orders", ReplicatedMap.hosting(Long.class, StringValue.class, Codec.protobuf(), version));
+        version ->
+            builder ->
+                builder.group(
+                    "orders",
+                    ReplicatedMap.hosting(
+                        Long.class, StringValue.class, Codec.protobuf(), version));
     cluster.install(release.apply(1), "a", "b");
     RaftGroup group = cluster.start("a", release.apply(2)).group("orders");
     var orders = ReplicatedMap.of(group, Long.class, StringValue.class, Codec.protobuf());

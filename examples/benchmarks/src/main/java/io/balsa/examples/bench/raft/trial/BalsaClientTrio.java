@@ -22,11 +22,18 @@ final class BalsaClientTrio implements Trio {
   private final RaftGroup group;
 
   BalsaClientTrio(Path dir, List<Integer> ports) {
-    String seeds = ports.stream().map(port -> "n" + port + "=127.0.0.1:" + port).collect(Collectors.joining(","));
+    String seeds =
+        ports.stream()
+            .map(port -> "n" + port + "=127.0.0.1:" + port)
+            .collect(Collectors.joining(","));
     for (int port : ports) {
       var counter = new BalsaTrio.Counter<>(Bytes::ofLong);
       states.add(counter::commands);
-      servers.add(RaftServer.builder("n" + port, dir.resolve("n" + port), seeds).group(GROUP, state -> counter).config(BalsaTrio.CONFIG).start());
+      servers.add(
+          RaftServer.builder("n" + port, dir.resolve("n" + port), seeds)
+              .group(GROUP, state -> counter)
+              .config(BalsaTrio.CONFIG)
+              .start());
     }
     servers.get(0).admin().bootstrap();
     client = RaftClient.connect(seeds);

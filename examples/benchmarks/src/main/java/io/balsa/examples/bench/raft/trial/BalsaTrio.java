@@ -63,7 +63,9 @@ final class BalsaTrio implements Trio {
       RocksMemory memory = workload == Workload.GROUPS ? new RocksMemory(512 << 20) : null;
       for (int i = 0; i < workload.groups(); i++) {
         StateMachine<Long> state =
-            memory == null ? new Counter<Long>(count -> count) : new Table(data.resolve("state" + i), memory);
+            memory == null
+                ? new Counter<Long>(count -> count)
+                : new Table(data.resolve("state" + i), memory);
         if (state instanceof Table table) {
           tables.add(table);
         }
