@@ -51,6 +51,7 @@ final class LockUsers {
   }
 
   /** The future tells whether the lock was granted. */
+  @SuppressWarnings("FutureReturnValueIgnored") // thenCompose awaits the inner future
   private CompletableFuture<Boolean> acquire(
       RaftService service, SimProcess process, Duration timeout) {
     waiters.add(process);
