@@ -79,7 +79,7 @@ final class ClusterLifeProcessIT {
     startWriters();
     settle("n1", "n2", "n3");
 
-    Stream.of("n4", "n5").forEach(host -> admin("add-host", host, endpoints.get(host)));
+    Stream.of("n4", "n5").forEach(host -> admin("add-host", host, endpoint(host)));
     settle("n1", "n2", "n3", "n4", "n5");
 
     // The clients know only n1 from their configuration.
