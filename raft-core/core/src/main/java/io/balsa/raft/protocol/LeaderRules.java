@@ -201,10 +201,18 @@ final class LeaderRules {
   }
 
   /** Handles a heartbeat response, which also confirms ReadIndex rounds and the lease. */
-  void onHeartbeatResponse(LeaderState leader, NodeId from, HeartbeatResponse response) {
+  void onHeartbeatResponse(
+      LeaderState leader, NodeId from, long directory, HeartbeatResponse response) {
     Progress progress = leader.progress.get(from);
     if (progress == null) {
       return;
+    }
+    if (progress.directory() != 0
+        && progress.directory() != directory
+        && !state.membership().isVoter(from)) {
+      // Another directory has a log of its own, which an idle group would never check.
+      progress = progress.restarted(state.log.lastIndex() + 1);
+      leader.progress.put(from, progress);
     }
     progress.onContact(state.now);
     progress.onLagReported(response.lagging(), state.now);

@@ -581,7 +581,7 @@ public final class RaftCore {
     @Override
     public Void onHeartbeatResponse(HeartbeatResponse response) {
       leaderOf(response)
-          .ifPresent(leader -> leaderRules.onHeartbeatResponse(leader, from, response));
+          .ifPresent(leader -> leaderRules.onHeartbeatResponse(leader, from, directory, response));
       return null;
     }
 

@@ -498,6 +498,24 @@ final class RaftServerTest {
   }
 
   @Test
+  void learnerOfAnIdleGroupCatchesUpWhenItsEarlierDirectoryReturns() {
+    servers.install();
+    servers.settings = (host, builder) -> builder.witness(); // It only learns the metadata.
+    addHosts("n4");
+    servers.crash("n4");
+    MemoryDisk earlier = servers.disk("n4").copy();
+    servers.wipe("n4");
+    servers.awaitReady();
+    world.sleep(3 * World.SECOND);
+    servers.crash("n4");
+    servers.disk("n4").restore(earlier);
+    servers.start("n4");
+
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
   void refilledHostThatLeadsBeforeItsDirectoryIsRecordedBecomesReady() {
     Map<String, RaftNode<?>> nodes = new HashMap<>();
     servers.settings =
