@@ -1,6 +1,8 @@
 package io.balsa.kv.admin;
 
+import io.balsa.kv.call.CallObserver;
 import io.balsa.kv.proto.admin.Activity;
+import io.balsa.kv.rpc.CallStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.HdrHistogram.Histogram;
@@ -10,7 +12,7 @@ import org.HdrHistogram.Recorder;
  * Measures the rate of an operation in the last two minutes, and its durations in the last ten seconds. Thread-safe.
  * Recording a duration neither blocks nor allocates.
  */
-public final class CallTimer {
+public final class CallTimer implements CallObserver.Events {
   /** The time between two calls of {@link #sample}. */
   static final int SAMPLE_SECONDS = 2;
 
@@ -29,6 +31,11 @@ public final class CallTimer {
 
   public void onCompleted(long nanos) {
     micros.recordValue(Math.min(Math.max(0, nanos / 1000), MICROS_MAX));
+  }
+
+  @Override
+  public void onClose(CallStatus status, long nanos) {
+    onCompleted(nanos);
   }
 
   /** Ends an interval. Called every {@value #SAMPLE_SECONDS} seconds. */

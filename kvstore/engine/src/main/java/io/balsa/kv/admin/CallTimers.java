@@ -15,9 +15,9 @@ public record CallTimers(CallTimer reads, CallTimer writes, CallTimer logFlushes
   @Override
   public Events onStart(Rpc rpc, CallTransport transport) {
     if (rpc.has(Rpc.Trait.READ)) {
-      return (status, nanos) -> reads.onCompleted(nanos);
+      return reads;
     }
-    return rpc.has(Rpc.Trait.WRITE) ? (status, nanos) -> writes.onCompleted(nanos) : Events.IGNORED;
+    return rpc.has(Rpc.Trait.WRITE) ? writes : Events.IGNORED;
   }
 
   void sample() {

@@ -431,7 +431,9 @@ final class GroupEventHandler<R> implements LogWriter.Client, Comparable<GroupEv
       applier.abandonRequests();
     }
     cache().markReplicated(replicatedIndex(status));
-    transfers.update(status, core.transferTarget(), now);
+    if (transfers.nextDeadline() != Long.MAX_VALUE) {
+      transfers.update(status, core.transferTarget(), now);
+    }
     deadline =
         Math.min(
             Math.min(

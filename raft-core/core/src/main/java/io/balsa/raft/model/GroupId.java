@@ -18,6 +18,17 @@ public record GroupId(long value) implements Comparable<GroupId> {
     return new GroupId(value);
   }
 
+  // Each message looks its group up. The methods that a record generates are slower without C2.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof GroupId that && value == that.value;
+  }
+
+  @Override
+  public int hashCode() {
+    return Long.hashCode(value);
+  }
+
   @Override
   public int compareTo(GroupId other) {
     return Long.compare(value, other.value);

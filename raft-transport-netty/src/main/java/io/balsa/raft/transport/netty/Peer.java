@@ -89,7 +89,7 @@ final class Peer {
   }
 
   void send(List<GroupMessage> batch) {
-    if (batch.stream().noneMatch(Peer::isBulk)) {
+    if (!hasBulk(batch)) {
       messages.send(batch);
       return;
     }
@@ -102,6 +102,15 @@ final class Peer {
 
   CompletableFuture<Bytes> request(Bytes request, Duration timeout) {
     return requests.request(request, timeout);
+  }
+
+  private static boolean hasBulk(List<GroupMessage> batch) {
+    for (GroupMessage message : batch) {
+      if (isBulk(message)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static boolean isBulk(GroupMessage message) {

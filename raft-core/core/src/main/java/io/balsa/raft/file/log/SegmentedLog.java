@@ -177,8 +177,11 @@ public final class SegmentedLog implements LogStore {
             appendedBatches++;
           }
           appender.flush();
-          if (batches.stream().anyMatch(batch -> batch.resetTo().isPresent())) {
-            cleaner.onReset();
+          for (PersistBatch batch : batches) {
+            if (batch.resetTo().isPresent()) {
+              cleaner.onReset();
+              break;
+            }
           }
           appendedBatches = 0;
           return true;

@@ -55,9 +55,12 @@ public final class MessageCodec {
       throw new WireFormatException("a batch contains no messages");
     }
     // A cached entry that refers to the frame would keep the entries of other groups in memory.
-    long group = batch.getMessages(0).getGroup();
-    boolean isOfOneGroup = batch.getMessagesList().stream().allMatch(m -> m.getGroup() == group);
-    return decode(isOfOneGroup ? batch : parse(body, false));
+    for (int i = 1; i < batch.getMessagesCount(); i++) {
+      if (batch.getMessages(i).getGroup() != batch.getMessages(0).getGroup()) {
+        return decode(parse(body, false));
+      }
+    }
+    return decode(batch);
   }
 
   public static List<GroupMessage> decode(WireBatch batch) throws WireFormatException {
