@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.stream.Collectors;
 
 /**
@@ -25,11 +26,13 @@ import java.util.stream.Collectors;
  * @param reports the reports of the hosts of the client's cluster, by name
  * @param endpoints the endpoint at which each of them has answered
  * @param problems why other endpoints haven't contributed
+ * @param foreign those of them at which another cluster has answered last
  */
 record ClusterView(
     SortedMap<String, HostReport> reports,
     Map<String, String> endpoints,
-    SortedMap<String, String> problems) {
+    SortedMap<String, String> problems,
+    SortedSet<String> foreign) {
   /** A host's report about one replica. */
   record Copy(HostReport source, ReplicaReport report) {
     String host() {
@@ -188,7 +191,8 @@ record ClusterView(
               + " at "
               + host.getEndpoint()
               + ": "
-              + problems.getOrDefault(host.getEndpoint(), "another host answers there"));
+              + problems.getOrDefault(host.getEndpoint(), "another host answers there")
+              + (foreign.contains(host.getEndpoint()) ? adviceOnForeignHosts() : ""));
     } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
       pending.add(host.getName() + " has missed a recovery; call recover again");
     } else if (!current().isEmpty()
@@ -200,6 +204,13 @@ record ClusterView(
     }
     return new ClusterStatus.Host(
         host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
+  }
+
+  /** An emptied host can join the other cluster again through any of its seeds, also one that was removed from this cluster. */
+  private String adviceOnForeignHosts() {
+    return ". Correct the address. If the other cluster's data isn't needed, stop all of "
+        + foreign
+        + ", and start them with empty directories";
   }
 
   private ClusterStatus.Group status(Metadata metadata, GroupRecord group, List<String> pending) {

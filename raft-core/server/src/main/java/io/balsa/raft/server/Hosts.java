@@ -81,6 +81,11 @@ final class Hosts {
     return all;
   }
 
+  /** Returns whether the last response from this endpoint came from another cluster. */
+  boolean isForeign(String endpoint) {
+    return foreign.contains(endpoint);
+  }
+
   /** Returns whether the client has met a cluster that has no host at this endpoint. */
   boolean isOutside(String endpoint) {
     List<String> named = namedByLeader;
@@ -132,6 +137,7 @@ final class Hosts {
   private Response checkCluster(String host, Response response, boolean wasExpected) {
     cluster.compareAndSet(0, response.cluster());
     if (!HostIdentity.areForeign(cluster.get(), response.cluster())) {
+      foreign.remove(host);
       return response;
     }
     String problem =

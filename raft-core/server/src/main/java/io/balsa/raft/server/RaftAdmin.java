@@ -251,7 +251,8 @@ public final class RaftAdmin {
   /** Asks all known hosts, and then those that their metadata names. An incomplete view has only the metadata group. */
   private ClusterView observe(boolean isComplete) {
     Calls.requireMayBlock();
-    ClusterView view = new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>());
+    ClusterView view =
+        new ClusterView(new TreeMap<>(), new HashMap<>(), new TreeMap<>(), new TreeSet<>());
     Set<String> asked = new HashSet<>();
     Set<String> next = client.hosts.known();
     while (!next.isEmpty()) {
@@ -290,6 +291,9 @@ public final class RaftAdmin {
       }
     } catch (CompletionException e) {
       view.problems().put(endpoint, String.valueOf(Hosts.unwrap(e).getMessage()));
+      if (client.hosts.isForeign(endpoint)) {
+        view.foreign().add(endpoint);
+      }
     }
   }
 

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 final class Repair {
   private static final int ROUNDS_MAX = 12;
   private static final int POLLS_PER_ROUND = 8;
-  private static final Pattern FOREIGN = Pattern.compile("(n\\d) at \\w+: \\w+ belongs to cluster");
+  private static final Pattern FOREIGN =
+      Pattern.compile("belongs to cluster .* stop all of \\[([^]]*)]");
   private static final Pattern TO_EMPTY =
       Pattern.compile(" and \\[([^]]*)] follow different recoveries");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
@@ -105,7 +106,7 @@ final class Repair {
     center.note(operator.process, advice);
     List<String> wrong =
         Stream.concat(
-                matches(FOREIGN, advice),
+                matches(FOREIGN, advice).flatMap(this::hostsAt),
                 matches(TO_EMPTY, advice).flatMap(names -> Stream.of(names.split(", ", -1))))
             .distinct()
             .toList();
@@ -136,6 +137,13 @@ final class Repair {
         && NEEDS_RECOVERY.matcher(advice).find()) {
       recover();
     }
+  }
+
+  private Stream<String> hostsAt(String endpoints) {
+    List<String> listed = List.of(endpoints.split(", ", -1));
+    return site.hosts.stream()
+        .filter(host -> listed.contains(host.endpoint))
+        .map(host -> host.name);
   }
 
   private void completeSeeds(Host host) {

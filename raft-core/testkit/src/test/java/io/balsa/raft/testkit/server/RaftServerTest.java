@@ -197,6 +197,24 @@ final class RaftServerTest {
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
+  /** Found by seed 704: the emptied hosts joined the second cluster again, through a seed that the status didn't mention. */
+  @Test
+  void statusNamesAllKnownHostsOfASecondCluster() {
+    servers.install();
+    addHosts("n4");
+    servers.admin().removeHost("n1");
+    servers.awaitReady();
+    world.sleep(5 * World.SECOND);
+    servers.crash("n4");
+    servers.wipe("n1", "n2", "n3");
+    servers.connect("n1").admin().bootstrap();
+    servers.start("n4");
+    world.sleep(5 * World.SECOND);
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("stop all of [n1, n2, n3]"));
+  }
+
   @Test
   void concurrentAdministratorsCreateOneGroup() {
     servers.install();
