@@ -33,8 +33,10 @@ final class Administrator {
     offer("group-changes", 0.5, this::changeGroup, this::changeGroup);
     offer("upgrades", 0.4, this::upgrade, this::upgrade);
     offer("repeated-bootstraps", 0.3, this::bootstrapAgain);
-    offer("disasters", 0.25, this::loseHosts);
+    offer("disasters", 0.25, () -> loseHosts(center.some(site.hosts)));
     offer("false-claims", 0.2, this::claimLoss);
+    offer("unequal-survivors", 0.06, this::loseThreeOfFive);
+    offer("restores-on-old-hosts", site.hasArchive ? 0.25 : 0, this::restoreOnOldHost);
   }
 
   private void offer(String name, double share, Runnable... offered) {
@@ -65,7 +67,10 @@ final class Administrator {
   }
 
   private void addHost() {
-    Host host = center.pick(site.hosts);
+    addHost(center.pick(site.hosts));
+  }
+
+  private void addHost(Host host) {
     if (site.wanted.isEmpty()) {
       client.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint));
     } else {
@@ -179,17 +184,31 @@ final class Administrator {
 
   /** Upgrades some hosts, or the present ones. The others can be added with the old version. */
   private void upgrade() {
+    upgrade(center.oneIn(2) ? center.some(site.hosts) : presentHosts());
+  }
+
+  private void upgrade(List<Host> hosts) {
     site.release = 2;
-    List<Host> hosts =
-        center.oneIn(2)
-            ? center.some(site.hosts)
-            : client.status().hosts().stream().map(host -> site.host(host.name())).toList();
     for (Host host : hosts) {
       if (host.version < site.release) {
         host.version = site.release;
         restart(host);
       }
     }
+  }
+
+  private List<Host> presentHosts() {
+    return client.status().hosts().stream().map(host -> site.host(host.name())).toList();
+  }
+
+  /** Archives commands of the new version. A host without replicas is the first choice for a restore. */
+  private void restoreOnOldHost() {
+    upgrade(presentHosts());
+    center.world.sleep(8 * World.SECOND);
+    site.groups.delete(client, "x");
+    site.hosts.forEach(this::addHost);
+    center.world.sleep(World.SECOND);
+    site.groups.restore(client, "x", Instant.MAX);
   }
 
   private static void restart(Host host) {
@@ -211,9 +230,21 @@ final class Administrator {
     }
   }
 
+  /** Leaves two survivors, one of which has missed commands. */
+  private void loseThreeOfFive() {
+    if (site.hosts.size() == 5 && site.damage.recoveries == 0) {
+      site.hosts.forEach(this::addHost);
+      setReplicas(5);
+      center.world.sleep(2 * World.SECOND);
+      site.hosts.get(center.random.nextInt(3, 5)).stop(3 * World.SECOND);
+      center.world.sleep(2 * World.SECOND);
+      loseHosts(site.hosts.subList(0, 3));
+    }
+  }
+
   /** Destroys disks, and says so. */
-  private void loseHosts() {
-    List<Host> lost = center.some(site.hosts).stream().filter(mistakes::isInPlace).toList();
+  private void loseHosts(List<Host> chosen) {
+    List<Host> lost = chosen.stream().filter(mistakes::isInPlace).toList();
     if (site.damage.recoveries < 2 && lost.size() < site.hosts.size()) {
       lost.forEach(mistakes::destroy);
       client.recover(lost.stream().map(host -> host.name).toList());

@@ -23,6 +23,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   final Directory directory;
   final String name;
   final long group;
+  final Path state;
 
   Chain chain = Chain.EMPTY;
 
@@ -32,7 +33,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   /** The last time at which the node was known to hear a leader. */
   long leaderHeardAt = -World.FOREVER;
 
-  /** Whether the replica was a voter in the newest membership of any replica when it was closed. */
+  /** Whether the closed replica was a voter in the newest membership of any replica, as long as it had its files. */
   boolean wasNeeded;
 
   private final SimProcess process;
@@ -51,6 +52,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
     this.directory = host.directory;
     this.process = process;
     this.name = name;
+    this.state = state;
     this.group = Long.parseLong(String.valueOf(state.getFileName()));
     this.version = host.version;
   }
@@ -59,6 +61,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
     process.checkAlive();
     node = opened;
     opened.addListener(status -> onLeader(status.leader().isPresent()));
+    opened.addListener(status -> histories.onMembership(group));
     histories.onOpen(this, directory.replicas.put(group, this));
   }
 

@@ -26,14 +26,14 @@ final class DurableChainMachine extends ChainMachine
   private static final String FILE = "chain";
 
   private final Disk disk;
-  private final Path state;
+
   private final SortedMap<Integer, Bytes> rows = new TreeMap<>();
   private EntryId applied = EntryId.ZERO;
 
   DurableChainMachine(Histories histories, Host host, SimProcess process, String name, Path state) {
     super(histories, host, process, name, state);
     this.disk = directory.disk.mount(process);
-    this.state = state;
+
     try {
       if (disk.exists(state.resolve(FILE))) {
         read(new DataInputStream(new ByteArrayInputStream(disk.read(state.resolve(FILE)))));

@@ -96,8 +96,39 @@ final class Histories {
         !hasLostData || !site.damage.named.isEmpty(),
         "VoterKeepsData",
         () -> replica + " was deleted while it was a voter");
+    checkFormerGroupHasStopped(site, replica);
     replicas.add(replica);
     extend(replica, era, replica.chain);
+  }
+
+  /** A group can remove a closed replica, whose host may delete it afterwards. */
+  void onMembership(long group) {
+    for (ChainMachine closed : replicas) {
+      if (closed.group == group
+          && closed.wasNeeded
+          && closed.directory.disk.files().exists(closed.state)) {
+        closed.wasNeeded = isNeeded(closed);
+      }
+    }
+  }
+
+  /** Hosts that were lost, removed or replaced can't confirm that they have stopped a group. */
+  private void checkFormerGroupHasStopped(Site site, ChainMachine replica) {
+    if (site.damage.named.isEmpty()
+        && site.damage.replaced.isEmpty()
+        && !site.damage.hasRemovedHosts) {
+      for (ChainMachine other : replicas) {
+        boolean isRival =
+            other.group != replica.group
+                && other.name.equals(replica.name)
+                && other.isRunning()
+                && other.host.cluster() == site.cluster;
+        center.check(
+            !isRival || !isNeeded(other) || !isNeeded(replica),
+            "OneGroupPerName",
+            () -> replica + " votes while " + other + " does");
+      }
+    }
   }
 
   boolean isNeeded(ChainMachine replica) {

@@ -5,7 +5,9 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.ReadFailedException;
 import io.balsa.raft.server.RaftService;
 import io.balsa.raft.session.SessionException;
+import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.World;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +22,7 @@ final class User {
   private final Datacenter center;
   private final Histories histories;
   private final Client client;
+  private final boolean losesResponses;
 
   /** The longest state of each era that the client has seen. */
   private final Map<Era, Chain> seen = new HashMap<>();
@@ -30,6 +33,7 @@ final class User {
     this.center = center;
     this.histories = center.histories;
     this.client = client;
+    this.losesResponses = center.world.isEnabled("lost-responses", 0.15);
   }
 
   Site site() {
@@ -60,7 +64,20 @@ final class User {
                 center.oneIn(3) ? query(group, mode) : propose(client.raft, client.process, group);
             var unused = call.thenRun(() -> pending--);
           });
+      if (losesResponses && center.oneIn(6)) {
+        center.world.after(center.random.nextLong(3 * World.MILLI), this::disconnect);
+      }
     }
+  }
+
+  /** Lasts for longer than a short session, but ends before the pending calls time out. */
+  private void disconnect() {
+    center.note("net", "cuts off " + client.process);
+    center.network.cut(
+        LinkSets.between(
+            List.of(client.process.host()),
+            site().hosts.stream().map(host -> host.address).toList()),
+        center.random.nextLong(4 * World.SECOND, 7 * World.SECOND));
   }
 
   /** The future completes with the era that has answered, or empty after a failure. */
