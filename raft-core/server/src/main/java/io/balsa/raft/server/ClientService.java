@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Serves a host's groups and its administration to clients. Thread-safe; no method blocks. */
 final class ClientService implements ClientHandler {
@@ -52,16 +53,13 @@ final class ClientService implements ClientHandler {
     return LIMITS.withTtl(server.settings().sessionTtl);
   }
 
-  /** Serves a replica until it stops. */
-  void add(String name, RaftNode<SessionResult<Bytes>> node, LongPolls polls) {
-    Served served =
-        new Served(
-            node,
-            new SessionGateway<>(
-                node,
-                limits(),
-                command -> name.equals(ReplicatedLocks.GROUP) && LockMachine.isExpiry(command)),
-            polls);
+  /** Serves a replica until it stops. Refuses the commands that are reserved for members. */
+  void add(
+      String name,
+      RaftNode<SessionResult<Bytes>> node,
+      LongPolls polls,
+      Predicate<Bytes> isReserved) {
+    Served served = new Served(node, new SessionGateway<>(node, limits(), isReserved), polls);
     groups.put(name, served);
     var unused =
         node.stopped()

@@ -14,19 +14,20 @@ import java.util.function.Function;
  * Leases for scheduled jobs, in a group of their own. Unlike a lock, a lease outlives its holder's process,
  * and has no fencing token. Thread-safe; no method blocks. The futures fail like those of {@link RaftGroup#propose(Bytes)}.
  *
- * <p>Durations are measured in milliseconds by the {@linkplain io.balsa.raft.model.Entry#timeMillis leader's clock}. The
- * callers' clocks don't matter.
+ * <p>The replicas measure the durations by their monotonic clocks. A lease ends up to 100 ms late, and later after restarts. A group
+ * has at most 10,000 leases, whose jobs and holders have at most 1,024 characters.
+ *
+ * <p>A recovery or restore may have lost any lease. It counts as an acquisition of every job, by a holder that crashes at once.
+ * Earlier leases can't be extended.
  */
 public final class JobLeases {
-  private static final long FOREVER_MILLIS = Long.MAX_VALUE / 2;
-
   private final RaftGroup group;
 
   private JobLeases(RaftGroup group) {
     this.group = group;
   }
 
-  /** Returns the state machine for {@link RaftServer.Builder#group}. */
+  /** Returns the state machine for {@link RaftServer.Builder#group}. Don't wrap it, or its leases never expire. */
   public static Function<Path, StateMachine<Bytes>> hosting() {
     return directory -> new JobLeaseMachine();
   }
@@ -71,15 +72,11 @@ public final class JobLeases {
             .setAction(action)
             .setJob(job)
             .setHolder(holder)
-            .setAtMostMillis(millis(atMost))
-            .setAtLeastMillis(millis(atLeast))
+            .setAtMostMillis(TimeUnit.MILLISECONDS.convert(atMost))
+            .setAtLeastMillis(TimeUnit.MILLISECONDS.convert(atLeast))
             .build();
     return group
         .propose(Bytes.wrap(command.toByteArray()))
         .thenApply(JobLeaseMachine.GRANTED::equals);
-  }
-
-  private static long millis(Duration duration) {
-    return Math.min(TimeUnit.MILLISECONDS.convert(duration), FOREVER_MILLIS);
   }
 }

@@ -255,11 +255,16 @@ public final class RaftServer implements RaftService {
         RaftNode<SessionResult<Bytes>> node,
         StateMachine<Bytes> machine,
         LongPolls polls) {
+      Predicate<Bytes> isReserved = command -> false;
       if (machine instanceof LockMachine locks) {
         LockExpiry.start(node, locks);
+        isReserved = LockMachine::isExpiry;
+      } else if (machine instanceof JobLeaseMachine jobs) {
+        JobLeaseAging.start(node, jobs);
+        isReserved = JobLeaseMachine::isAging;
       }
       onOpen.accept(name, node);
-      service.add(name, node, polls);
+      service.add(name, node, polls, isReserved);
     }
 
     @Override
