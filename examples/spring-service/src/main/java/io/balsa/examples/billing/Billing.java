@@ -1,6 +1,9 @@
 package io.balsa.examples.billing;
 
+import static org.springframework.http.HttpStatus.SERVICE_UNAVAILABLE;
+
 import io.balsa.raft.server.ReplicatedLocks;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
@@ -14,6 +17,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ResponseStatusException;
 
 @RestController
 @SpringBootApplication
@@ -39,7 +43,8 @@ public class Billing {
   @PostMapping("/charges/{customer}")
   public CompletableFuture<String> charge(@PathVariable("customer") String customer) {
     return locks
-        .acquire(customer)
+        .tryAcquire(customer, Duration.ofSeconds(10))
+        .thenApply(hold -> hold.orElseThrow(() -> new ResponseStatusException(SERVICE_UNAVAILABLE)))
         .thenCompose(
             hold ->
                 CompletableFuture.completedFuture(hold.token())

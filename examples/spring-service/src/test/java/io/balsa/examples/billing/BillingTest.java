@@ -57,6 +57,19 @@ final class BillingTest {
     assertThat(tokens).isSorted().doesNotHaveDuplicates();
   }
 
+  @Test
+  void chargeGivesUpWhileTheCustomerIsLocked() {
+    world.runAndClose(
+        () -> {
+          start(0, 1);
+          pod(0).admin().bootstrap();
+          world.join(pod(0).locks().acquire("bob"));
+          var charge = new Billing(pod(0).locks(), Billing.bank()).charge("bob");
+          world.sleep(11 * SECOND);
+          assertThat(charge).isCompletedExceptionally();
+        });
+  }
+
   /** Changes the number of hosts as Kubernetes would: from the last pod to the first, and only after the previous one is ready. */
   private void rollOut(int hosts) {
     for (int number : List.of(4, 3, 2, 1, 0)) {
@@ -102,7 +115,7 @@ final class BillingTest {
   }
 
   private static void chargeForever(Billing billing) {
-    var unused = billing.charge("alice").thenRun(() -> chargeForever(billing));
+    var unused = billing.charge("alice").whenComplete((receipt, failure) -> chargeForever(billing));
   }
 
   private CompletableFuture<String> slowBank(SimProcess caller, long token) {
