@@ -58,7 +58,7 @@ final class SessionOpener<R> {
     if (time == null) {
       log.warn(
           "can't open a session, because the group already has {}; waiting until one ends."
-              + " Close unused sessions and clients, or raise SessionLimits.sessionsMax",
+              + " Close unused sessions and clients; those of crashed processes expire",
           request.limits().sessionsMax());
       time = new EstimatedLogTime(timer);
     }
