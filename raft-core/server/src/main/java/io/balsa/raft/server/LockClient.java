@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The holds and leases of one process, on a server or a client. Thread-safe; no method blocks. */
 final class LockClient {
-  private static final int HOLDS_MAX = 1 << 20;
+  private static final int HOLDS_MAX = 120_000;
 
   final RaftGroup group;
   final LockClock clock;

@@ -43,7 +43,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
   static final Duration TRUST_MAX = Duration.ofMinutes(1);
 
   static final int TEXT_CHARS_MAX = 1024;
-  static final long BYTES_MAX = 1L << 30;
+  static final long BYTES_MAX = 128L << 20;
   private static final int LEASES_MAX = 100_000;
   private static final int GRANTS_PER_RESULT_MAX = 1024;
 

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  *
  * <p>Holds are delivered on a pool of threads that doesn't renew the leases. The futures outlast elections and
  * expired sessions. They fail with a {@link SessionException} if the service is closed, and with an
- * {@link IllegalStateException} if this process has a million holders and waiters, or the cluster about two million. To give
+ * {@link IllegalStateException} if this process has 120,000 holders and waiters, or the cluster about twice as many. To give
  * up waiting, cancel the future.
  */
 public final class ReplicatedLocks {
