@@ -41,6 +41,9 @@ public final class LeaderTask implements AutoCloseable {
   /** A task that is still running after this time is reported, and then again each time this time has passed. */
   private static final Duration PATIENCE = Duration.ofSeconds(10);
 
+  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+  private static final long PAUSE_SECONDS_MAX = 60;
+
   private final RaftNode<?> node;
   private final Body body;
   private final Consumer<NodeStatus> listener = this::onStatus;
@@ -130,9 +133,10 @@ public final class LeaderTask implements AutoCloseable {
       if (next == null) {
         return;
       }
-      RetryPause pause = new RetryPause();
+      Duration pause = FIRST_PAUSE;
       Throwable failure = run(next);
-      while (failure != null && awaitRestart(next, failure, pause.next())) {
+      while (failure != null && awaitRestart(next, failure, pause)) {
+        pause = Duration.ofSeconds(Math.min(2 * pause.toSeconds(), PAUSE_SECONDS_MAX));
         failure = run(next);
       }
       done = next;
@@ -144,7 +148,7 @@ public final class LeaderTask implements AutoCloseable {
    * lost the leadership, so an exception is reported as an error only if the node is still the leader a second later.
    */
   private boolean awaitRestart(LeaderTerm term, Throwable failure, Duration pause) {
-    if (!term.pause(RetryPause.FIRST)) {
+    if (!term.pause(FIRST_PAUSE)) {
       if (!isClosed()) {
         log.info(
             "{}: a leader task was interrupted, because the leadership of {} has ended ({})",
@@ -157,7 +161,7 @@ public final class LeaderTask implements AutoCloseable {
     if (!isTemporary(failure)) {
       log.error("{}: a leader task has failed; restarting it", node.status().self(), failure);
     }
-    return term.pause(pause.minus(RetryPause.FIRST));
+    return term.pause(pause.minus(FIRST_PAUSE));
   }
 
   private synchronized boolean isClosed() {
