@@ -1,6 +1,7 @@
 package io.balsa.spring;
 
 import io.balsa.raft.RaftNode;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.server.RaftServer;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -11,15 +12,19 @@ final class RaftHealth {
   /** The first failure of the server or of a replica, which only a restart ends. */
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
+  /** The first replica that needs another version of the application. A restart would only interrupt the other groups. */
+  private final CompletableFuture<Throwable> outdated = new CompletableFuture<>();
+
   /** @param status {@code UP}, {@code OUT_OF_SERVICE} while the server isn't ready, or {@code DOWN} after a failure */
   record Report(String status, Map<String, String> details) {}
 
   void watch(String group, RaftNode<?> replica) {
     replica.onFailure(
         cause ->
-            failure.complete(
-                new IllegalStateException(
-                    "the replica of " + group + " has stopped: " + cause.getMessage(), cause)));
+            (cause.getCause() instanceof InvalidConfigException ? outdated : failure)
+                .complete(
+                    new IllegalStateException(
+                        "the replica of " + group + " has stopped: " + cause.getMessage(), cause)));
   }
 
   /** Also watches the server itself. Calls the listener at the first failure, even if that is in the past. */
@@ -30,8 +35,9 @@ final class RaftHealth {
   }
 
   Report check(RaftServer server) {
-    if (failure.isDone()) {
-      return new Report("DOWN", Map.of("error", String.valueOf(failure.join().getMessage())));
+    CompletableFuture<Throwable> worst = failure.isDone() ? failure : outdated;
+    if (worst.isDone()) {
+      return new Report("DOWN", Map.of("error", String.valueOf(worst.join().getMessage())));
     }
     return server
         .whyNotReady()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.EntryId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftServer;
@@ -45,6 +46,8 @@ import org.springframework.integration.support.locks.LockRegistry;
 /** A single server while it starts, fails and stops. The build runs the tests with Spring Boot 3 and 4. */
 @Timeout(120)
 final class LifecycleStarterTest {
+  private static final Bytes NEWER = Bytes.utf8("a command of a newer version");
+
   private final Map<String, Object> properties = new HashMap<>();
   private final CompletableFuture<Void> entered = new CompletableFuture<>();
   private final CompletableFuture<Void> proceed = new CompletableFuture<>();
@@ -60,7 +63,9 @@ final class LifecycleStarterTest {
   private static final class FailingMachine implements StateMachine<Bytes> {
     @Override
     public Bytes apply(EntryId id, Bytes command) {
-      throw new IllegalStateException("expected by the test");
+      throw command.equals(NEWER)
+          ? new InvalidConfigException("upgrade this host")
+          : new IllegalStateException("expected by the test");
     }
 
     @Override
@@ -98,6 +103,29 @@ final class LifecycleStarterTest {
       RaftHealth.Report health =
           context.getBean(RaftHealth.class).check(context.getBean(RaftServer.class));
       assertThat(health.toString()).contains("DOWN", "the replica of own has stopped");
+    }
+  }
+
+  @Test
+  void outdatedReplicaDoesNotBreakLivenessButALaterFailureDoes() throws Exception {
+    RaftServerCustomizer groups =
+        server ->
+            server
+                .group("old", path -> new FailingMachine())
+                .group("own", path -> new FailingMachine());
+    try (var context = start(event -> {}, groups)) {
+      RaftServer server = context.getBean(RaftServer.class);
+      RaftHealth health = context.getBean(RaftHealth.class);
+      var unused = server.group("old").propose(NEWER);
+      await(() -> health.check(server).status().equals("DOWN"));
+      assertThat(health.check(server).toString()).contains("upgrade this host");
+
+      var unusedToo = server.group("own").propose(Bytes.ofLong(1));
+      var availability = context.getBean(ApplicationAvailability.class);
+      await(() -> availability.getLivenessState() == LivenessState.BROKEN);
+      assertThat(availability.getLastChangeEvent(LivenessState.class))
+          .asString()
+          .contains("the replica of own has stopped");
     }
   }
 
