@@ -356,7 +356,7 @@ public final class RaftNode<R> implements AutoCloseable {
    * <p>The future completes when the snapshot is durable, with the index of its last entry. The snapshot contains all
    * entries that this node had applied before the call. If another snapshot is being written or received, the new one
    * starts afterwards, and serves all calls that were made in the meantime. The future fails with a
-   * {@link io.balsa.raft.model.StorageException} if the disk is full, or with a
+   * {@link io.balsa.raft.model.StorageException} if the disk is full, as {@link Snapshot#writeTo} describes, or with a
    * {@link io.balsa.raft.model.NodeStoppedException}.
    */
   public CompletableFuture<Long> takeSnapshot() {

@@ -5,6 +5,7 @@ import io.balsa.raft.failpoint.library.RaftFailpoint;
 import io.balsa.raft.model.Entry;
 import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
@@ -201,6 +202,14 @@ final class LogCompaction {
           group,
           meta.last(),
           e.getMessage());
+      requests.onFailed(e);
+    } catch (InvalidConfigException e) {
+      log.error(
+          "{}: skipped the snapshot that ends at {}. Correct the state with a command, or upgrade the"
+              + " application: the log keeps growing beyond its limits until a snapshot succeeds",
+          group,
+          meta.last(),
+          e);
       requests.onFailed(e);
     } catch (IOException | RuntimeException | Error e) {
       failStop.fail(group + ": can't write the snapshot that ends at " + meta.last(), e);

@@ -41,6 +41,10 @@ public interface Snapshot extends AutoCloseable {
     FileSet.restore(snapshot, directory);
   }
 
+  /**
+   * @throws io.balsa.raft.model.InvalidConfigException if this version of the application can't store the state. The node
+   *     then skips the snapshot, and keeps its log
+   */
   void writeTo(DataOutputStream sink) throws IOException;
 
   /**
