@@ -2,6 +2,8 @@ package io.balsa.raft.objects;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -18,8 +20,12 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.Set;
@@ -31,6 +37,7 @@ final class JsonCodec implements Codec {
   private final ObjectMapper mapper;
 
   /** @param mapper is changed, and belongs to the codec afterwards */
+  @SuppressWarnings("deprecation") // A builder can't change the factory of an existing mapper.
   JsonCodec(ObjectMapper mapper) {
     if (mapper.getDeserializationConfig().getDefaultTyper(null) != null) {
       throw new InvalidConfigException(
@@ -60,12 +67,16 @@ final class JsonCodec implements Codec {
                 SerializationFeature.FAIL_ON_EMPTY_BEANS,
                 SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
                 SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
-    // A state can outgrow Jackson's limits for texts. The whole input is already in memory.
+    // A state can outgrow Jackson's limits for texts, numbers and names with the same hash.
+    // The whole input is already in memory.
     mapper
         .getFactory()
+        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+        .enable(JsonParser.Feature.USE_FAST_BIG_NUMBER_PARSER)
         .setStreamReadConstraints(
             StreamReadConstraints.builder()
                 .maxStringLength(Integer.MAX_VALUE)
+                .maxNumberLength(Integer.MAX_VALUE)
                 .maxNameLength(Integer.MAX_VALUE)
                 .build());
   }
@@ -86,8 +97,10 @@ final class JsonCodec implements Codec {
 
   @Override
   public Object decode(Bytes bytes, Type type) throws IOException {
-    JavaType target = mapper.constructType(type);
-    return bytes.readWith((array, offset, size) -> mapper.readValue(array, offset, size, target));
+    // Jackson's parser of bytes refuses some strings as the keys of a map.
+    InputStream in = bytes.readWith(ByteArrayInputStream::new);
+    return mapper.readValue(
+        new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()), mapper.constructType(type));
   }
 
   @Override
