@@ -2,11 +2,9 @@ package io.balsa.raft.objects;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import io.balsa.raft.model.StorageException;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodResult;
 import io.balsa.raft.spi.StateMachine.CommandRefusedException;
-import java.io.UncheckedIOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -135,7 +133,7 @@ final class Operation {
     return isUsualEncoding ? required : Math.max(required, own);
   }
 
-  /** Calls the method, and encodes its result or exception. Throws refusals, and failures whose cause may be local. */
+  /** Calls the method, and encodes its result or exception. Throws refusals, and errors, whose cause may be local. */
   Bytes invoke(Object target, List<Object> arguments) {
     Object returned;
     try {
@@ -160,10 +158,8 @@ final class Operation {
     if (thrown instanceof Error error) {
       throw error;
     }
-    if (thrown instanceof StorageException
-        || thrown instanceof UncheckedIOException
-        || thrown instanceof CommandRefusedException) {
-      throw (RuntimeException) thrown;
+    if (thrown instanceof CommandRefusedException refusal) {
+      throw refusal;
     }
     return Envelopes.encode(
         MethodResult.newBuilder()
