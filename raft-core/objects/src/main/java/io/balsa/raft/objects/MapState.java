@@ -31,7 +31,8 @@ final class MapState<K, V> implements MapOperations<K, V>, Savable<List<Entry<K,
   @Override
   public boolean replace(K key, V expected, V value) {
     V current = entries.get(key);
-    boolean isExpected = expected.equals(current) || Values.difference(expected, current).isEmpty();
+    boolean isExpected =
+        expected.equals(current) || Values.CALL.difference(expected, current).isEmpty();
     return isExpected && put(key, value).isPresent();
   }
 

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -116,28 +115,8 @@ public final class ReplicatedMap<K, V> {
     return copy;
   }
 
-  /**
-   * Registers a listener, which receives all keys, and then each key that has changed with its new value; the value is empty if
-   * the key was removed. Several quick changes of a key can be reported as one. The listener may block, and must not change the
-   * values. It reads the whole map after each change, so use it for small maps, such as settings.
-   */
-  public void addListener(BiConsumer<K, Optional<V>> listener) {
-    Map<K, V> known = new LinkedHashMap<>();
-    map.addListener(
-        () -> {
-          Map<K, V> current = toMap(map.forListener().all());
-          for (K key : List.copyOf(known.keySet())) {
-            if (!current.containsKey(key)) {
-              known.remove(key);
-              listener.accept(key, Optional.empty());
-            }
-          }
-          current.forEach(
-              (key, value) -> {
-                if (Values.difference(value, known.put(key, value)).isPresent()) {
-                  listener.accept(key, Optional.of(value));
-                }
-              });
-        });
+  /** See {@link ReplicatedObject#addListener}. The listener reads the keys that it needs. */
+  public void addListener(Runnable listener) {
+    map.addListener(listener);
   }
 }

@@ -11,8 +11,8 @@ public interface Savable<S> {
 
   /**
    * Returns a copy of the state. Must be fast, because no commands run meanwhile. Another thread encodes the copy later,
-   * so it must not change: copy mutable collections, in a way that keeps their order. If the codec can't store the
-   * state whole, the replica stops.
+   * so it must not change: copy mutable collections, in a way that keeps their order. If this method fails, or the codec can't
+   * store the state whole, the replica logs an error, skips the snapshot, and keeps its log.
    */
   S save();
 

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Adapts an application's object to a state machine, whose commands and queries are calls of its methods. */
 final class TypedMachine implements StateMachine<Bytes>, SessionListener {
@@ -28,6 +30,8 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
    *   it can, but the command uses something with @Since  the version gate refuses it until all can
    *   the annotation is missing                           the older replicas stop in apply()
    */
+
+  private static final Logger log = LoggerFactory.getLogger(TypedMachine.class);
 
   /** The query whose answer differs after each possible change of the object. */
   static final Bytes CHANGES = Bytes.EMPTY;
@@ -181,10 +185,10 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
       return Bytes.ofLong(changes);
     }
     Invocation call = decode(query, true);
-    Bytes before = isCompared ? state.encode(save()) : Bytes.EMPTY;
+    Bytes before = isCompared ? state.encode(object.save(), Values.STATE) : Bytes.EMPTY;
     isCompared &= before.size() <= COMPARED_BYTES_MAX;
     Bytes result = invoke(call);
-    if (isCompared && Values.difference(save(), state.decode(before)).isPresent()) {
+    if (isCompared && Values.CALL.difference(object.save(), state.decode(before)).isPresent()) {
       throw new IllegalStateException(
           "the query %s has changed the object, but only on this replica; without @Query, it is a command, which runs on all replicas"
               .formatted(call.operation()));
@@ -195,28 +199,46 @@ final class TypedMachine implements StateMachine<Bytes>, SessionListener {
   @Override
   public void onSessionEnded(long session) {
     if (object instanceof SessionListener listener) {
-      listener.onSessionEnded(session);
+      try {
+        listener.onSessionEnded(session);
+      } catch (RuntimeException e) {
+        log.error(
+            "{}.onSessionEnded({}) has failed, and isn't repeated", operations.name(), session, e);
+      }
       changes++;
-    }
-  }
-
-  private Object save() {
-    try {
-      return object.save();
-    } catch (RuntimeException e) {
-      throw new IllegalStateException(
-          "the method save of the object " + operations.name() + " has failed", e);
     }
   }
 
   @Override
   public Snapshot capture() {
-    Object saved = save();
+    Object saved;
+    try {
+      saved = object.save();
+    } catch (RuntimeException e) {
+      return sink -> {
+        throw unstorable(e);
+      };
+    }
     long savedChanges = changes;
     return sink -> {
       sink.writeLong(savedChanges);
-      state.encode(saved).writeTo((OutputStream) sink);
+      encode(saved).writeTo((OutputStream) sink);
     };
+  }
+
+  private Bytes encode(Object saved) {
+    try {
+      return state.encode(saved, Values.STATE);
+    } catch (RuntimeException e) {
+      throw unstorable(e);
+    }
+  }
+
+  /** Returns the failure that only skips a snapshot. Any other would stop all replicas, also after a restart. */
+  private InvalidConfigException unstorable(RuntimeException cause) {
+    var failure = new InvalidConfigException(state.use() + " can't be stored whole");
+    failure.initCause(cause);
+    return failure;
   }
 
   @Override

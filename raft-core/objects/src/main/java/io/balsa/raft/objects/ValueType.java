@@ -64,15 +64,19 @@ record ValueType(Codec codec, Type type, String use) {
     }
   }
 
-  /** @throws IllegalArgumentException if the codec fails, or if decoding wouldn't restore the value */
   Bytes encode(Object value) {
+    return encode(value, Values.CALL);
+  }
+
+  /** @throws IllegalArgumentException if the codec fails, or if decoding wouldn't restore the value */
+  Bytes encode(Object value, Values comparison) {
     Bytes bytes;
     try {
       bytes = codec.encode(value, type);
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException(use + " can't be encoded: " + e.getMessage(), e);
     }
-    Optional<String> lost = Values.difference(value, decode(bytes));
+    Optional<String> lost = comparison.difference(value, decode(bytes));
     if (lost.isPresent()) {
       throw new IllegalArgumentException(
           use + " can't be stored whole, because the codec changes " + lost.get());

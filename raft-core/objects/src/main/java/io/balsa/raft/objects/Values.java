@@ -6,22 +6,44 @@ import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.Spliterator;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.PriorityBlockingQueue;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Inspects values field by field, independently of their codec and of their {@code equals}. */
-final class Values {
+enum Values {
+  /** Compares arguments and results, whose receivers all get the same copy. */
+  CALL,
+
+  /** Compares states. A restarted replica continues with the copy, so its collections must also treat new elements alike. */
+  STATE;
+
+  /** The names of the collections that have no data besides their elements. */
+  private static final Pattern STANDARD =
+      Pattern.compile(
+          "java\\.|kotlin\\.collections\\.|com\\.google\\.(protobuf\\.|common\\.collect\\.\\w*Immutable)");
+
   /** The deepest nesting of an argument. A state that contains it must remain within the limits of its codec. */
   private static final int DEPTH_MAX = 100;
 
@@ -34,11 +56,13 @@ final class Values {
         }
       };
 
-  private Values() {}
-
   private static Optional<List<Field>> findFields(Class<?> type) {
     List<Field> fields = new ArrayList<>();
-    for (Class<?> each = type; each != Object.class; each = each.getSuperclass()) {
+    boolean isContainer =
+        Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
+    for (Class<?> each = type;
+        each != Object.class && !(isContainer && isStandard(each));
+        each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
           fields.add(field);
@@ -60,29 +84,75 @@ final class Values {
   }
 
   /** Returns the first part of the value that differs in the copy, such as {@code Job.tags: HashSet}. */
-  static Optional<String> difference(@Nullable Object value, @Nullable Object copy) {
+  Optional<String> difference(@Nullable Object value, @Nullable Object copy) {
     if (value == null || copy == null) {
       return unless(value == copy, value);
     } else if (value instanceof Map<?, ?> map && copy instanceof Map<?, ?> other) {
-      return difference(map.keySet(), other.keySet())
+      return inContainer(map, map.keySet(), other, other.keySet())
           .or(() -> first(map.values(), valuesInOrderOf(map, other)));
     } else if (value instanceof Collection<?> all && copy instanceof Collection<?> other) {
-      boolean losesComparator =
-          other instanceof SortedSet<?> sorted
-              && all instanceof SortedSet<?> original
-              && !Objects.equals(original.comparator(), sorted.comparator());
-      return unless(all.size() == other.size() && !losesComparator, value)
-          .or(() -> first(all, elementsInOrderOf(all, other)));
+      return inContainer(all, all, other, other);
     } else if (value.getClass() != copy.getClass()) {
       return unless(false, value);
     } else if (value instanceof Optional || value instanceof Object[]) {
       return difference(elements(value), elements(copy));
     }
-    List<Field> fields = FIELDS.get(value.getClass()).orElse(null);
-    if (fields == null) {
-      return unless(Objects.deepEquals(value, copy), value);
+    return FIELDS.get(value.getClass()).isEmpty()
+        ? unless(Objects.deepEquals(value, copy), value)
+        : inFields(value, copy);
+  }
+
+  private Optional<String> inContainer(
+      Object value, Collection<?> all, Object copy, Collection<?> copies) {
+    boolean isAlike =
+        all.size() == copies.size()
+            && (value.getClass() == copy.getClass() || isReplaceable(value))
+            && Objects.equals(comparator(all), comparator(copies))
+            && capacity(all) == capacity(copies)
+            && (this == CALL
+                || (isSorted(all) == isSorted(copies)
+                    && (all instanceof Set) == (copies instanceof Set)));
+    return unless(isAlike, value)
+        .or(() -> first(all, elementsInOrderOf(all, copies)))
+        .or(() -> inFields(value, copy));
+  }
+
+  /** Returns whether a collection or map of another class can behave like this one. */
+  private boolean isReplaceable(Object container) {
+    if (container instanceof Queue) {
+      return container.getClass() == ArrayDeque.class || container.getClass() == LinkedList.class;
     }
-    for (Field field : fields) {
+    return isStandard(container.getClass())
+        && !(container instanceof IdentityHashMap)
+        && !(this == STATE && (container instanceof EnumSet || container instanceof EnumMap));
+  }
+
+  private static boolean isStandard(Class<?> container) {
+    return STANDARD.matcher(container.getName()).lookingAt();
+  }
+
+  /** Also recognizes views, such as those of {@code Collections.unmodifiableMap}. */
+  private static boolean isSorted(Collection<?> all) {
+    return all instanceof SortedSet || all.spliterator().hasCharacteristics(Spliterator.SORTED);
+  }
+
+  private static @Nullable Comparator<?> comparator(Collection<?> all) {
+    if (all instanceof SortedSet<?> set) {
+      return set.comparator();
+    } else if (all instanceof PriorityQueue<?> queue) {
+      return queue.comparator();
+    } else if (all instanceof PriorityBlockingQueue<?> queue) {
+      return queue.comparator();
+    }
+    return isSorted(all) ? all.spliterator().getComparator() : null;
+  }
+
+  private static int capacity(Collection<?> all) {
+    return all instanceof BlockingQueue<?> queue ? queue.remainingCapacity() : Integer.MAX_VALUE;
+  }
+
+  private Optional<String> inFields(Object value, Object copy) {
+    for (Field field : FIELDS.get(value.getClass()).orElse(List.of())) {
       Optional<String> inField = difference(read(field, value), read(field, copy));
       if (inField.isPresent()) {
         return Optional.of(
@@ -98,7 +168,7 @@ final class Values {
         : Optional.of(value == null ? "null" : value.getClass().getName());
   }
 
-  private static Optional<String> first(Collection<?> values, Collection<?> copies) {
+  private Optional<String> first(Collection<?> values, Collection<?> copies) {
     Iterator<?> copy = copies.iterator();
     for (Object value : values) {
       Optional<String> found = difference(value, copy.next());

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.jsontype.impl.LaissezFaireSubTypeValidator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Field;
+import com.google.protobuf.FieldMask;
 import com.google.protobuf.Option;
 import com.google.protobuf.UnknownFieldSet;
 import io.balsa.raft.memory.MemoryNetwork;
@@ -18,26 +19,41 @@ import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.objects.wire.ObjectsWire.MethodCall;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.spi.StateMachine;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A value is encoded whole, or refused. */
 @SuppressWarnings("ArrayRecordComponent") // Applications have such records.
@@ -167,6 +183,114 @@ final class CodecTest {
     reversed.add("a");
     assertThatThrownBy(() -> json(Sorted.class).encode(new Sorted(reversed)))
         .hasMessageContaining("Sorted.names");
+  }
+
+  @SuppressWarnings("serial")
+  static final class Page extends ArrayList<String> {
+    int number;
+  }
+
+  @SuppressWarnings("serial")
+  static final class Cache extends LinkedHashMap<String, Integer> {
+    @Override
+    protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
+      return size() > 10;
+    }
+  }
+
+  sealed interface Holder {}
+
+  record Paged(Page page, Cache cache) implements Holder {}
+
+  record Mapped(Map<String, Integer> map) implements Holder {}
+
+  record Queued(Queue<String> queue) implements Holder {}
+
+  record Heap(PriorityQueue<String> queue) implements Holder {}
+
+  record Colors(Set<Color> set) implements Holder {}
+
+  record Bag(Collection<String> all) implements Holder {}
+
+  record Holding(Holder save) implements Runnable, Savable<Holder> {
+    @Override
+    public void run() {}
+
+    @Override
+    public void load(Holder saved) {}
+  }
+
+  private static void snapshot(Holder state) throws IOException {
+    ReplicatedObject.hosting(Runnable.class, () -> new Holding(state))
+        .apply(Path.of(""))
+        .capture()
+        .writeTo(new DataOutputStream(OutputStream.nullOutputStream()));
+  }
+
+  @SuppressWarnings("IdentityHashMapUsage") // The mistake under test.
+  static Stream<Holder> collectionThatWouldBehaveDifferentlyIsRefused() {
+    Page second = new Page();
+    second.number = 2;
+    return Stream.of(
+        new Paged(second, new Cache()),
+        new Bag(second),
+        new Mapped(new Cache()),
+        new Mapped(new TreeMap<>(String.CASE_INSENSITIVE_ORDER)),
+        new Mapped(Collections.synchronizedMap(new TreeMap<>(String.CASE_INSENSITIVE_ORDER))),
+        new Mapped(new IdentityHashMap<>()),
+        new Queued(new PriorityQueue<>()),
+        new Queued(new LinkedBlockingDeque<>(3)),
+        new Heap(new PriorityQueue<>(Comparator.reverseOrder())));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void collectionThatWouldBehaveDifferentlyIsRefused(Holder value) {
+    assertThatThrownBy(() -> json(Holder.class).encode(value))
+        .hasMessageContaining("can't be stored whole");
+  }
+
+  static Stream<Holder> onlyAStateMustTreatLaterElementsAlike() {
+    return Stream.of(
+        new Mapped(new TreeMap<>()),
+        new Colors(EnumSet.of(Color.RED)),
+        new Bag(new LinkedHashSet<>()));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void onlyAStateMustTreatLaterElementsAlike(Holder value) {
+    assertThat(json(Holder.class).copy(value)).hasSameClassAs(value);
+    assertThatThrownBy(() -> snapshot(value)).hasMessageContaining("can't be stored whole");
+  }
+
+  @Test
+  void collectionThatBehavesAlikeIsStored() throws IOException {
+    snapshot(new Paged(new Page(), new Cache()));
+    snapshot(new Queued(new ArrayDeque<>(List.of("b", "a"))));
+    snapshot(new Heap(new PriorityQueue<>(List.of("c", "b", "a"))));
+    snapshot(new Bag(FieldMask.newBuilder().addPaths("a").build().getPathsList()));
+  }
+
+  /** Jackson 2.21.4 writes a lone surrogate in a name, and its parser of chars reads it, but that of bytes refuses it. */
+  @Test
+  void everyStringCanBeAKey() {
+    assertCopied(Codec.json(), new Mapped(Map.of("\ud800", 1, "a\udc00", 2, "ä😀", 3)));
+  }
+
+  /** Jackson's table of names reports an error if many have the same hash. */
+  @Test
+  void keysMayHaveTheSameHash() {
+    Map<String, Integer> map = new LinkedHashMap<>();
+    for (int i = 512; i < 1024; i++) {
+      map.put(Integer.toBinaryString(i).replace("0", "Ab").replace("1", "BA"), i);
+    }
+    assertCopied(Codec.json(), new Mapped(map));
+  }
+
+  @Test
+  void sumOfShortNumbersCanBeLong() {
+    assertCopied(Codec.json(), new BigDecimal("1E+2000").add(BigDecimal.ONE));
   }
 
   record Open(List<Runnable> tasks) {}

@@ -12,6 +12,9 @@ import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
 import io.balsa.raft.server.RaftService;
 import io.balsa.raft.session.SessionException;
+import io.balsa.raft.session.SessionStateMachine.SessionListener;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,7 +84,9 @@ final class ReplicatedObjectTest {
 
     @Override
     public void fail(boolean isCommon) {
-      throw isCommon ? new IllegalStateException("common") : new ArithmeticException("rare");
+      throw isCommon
+          ? new IllegalStateException("common")
+          : new UncheckedIOException(new IOException("rare"));
     }
 
     @Override
@@ -113,14 +118,13 @@ final class ReplicatedObjectTest {
     final ReplicatedObject<Account> account;
     final ReplicatedMap<String, Long> rates;
     final ReplicatedCounter ids;
-    final BlockingQueue<Map.Entry<String, Optional<Long>>> rateChanges =
-        new LinkedBlockingQueue<>();
+    final BlockingQueue<Optional<Long>> rateChanges = new LinkedBlockingQueue<>();
 
     Bank(RaftService service) {
       account = ReplicatedObject.of(service.group("account"), Account.class);
       rates = ReplicatedMap.of(service.group("rates"), String.class, Long.class);
       ids = ReplicatedCounter.of(service.group("ids"));
-      rates.addListener((key, value) -> rateChanges.add(Map.entry(key, value)));
+      rates.addListener(() -> rateChanges.add(rates.get("EUR").join()));
     }
   }
 
@@ -202,7 +206,7 @@ final class ReplicatedObjectTest {
     assertThatThrownBy(() -> account.fail(false))
         .isInstanceOfSatisfying(
             ReplicatedCallException.class,
-            e -> assertThat(e.type()).isEqualTo("java.lang.ArithmeticException"));
+            e -> assertThat(e.type()).isEqualTo("java.io.UncheckedIOException"));
     assertThat(accounts).allMatch(node -> !node.stopped().isDone());
   }
 
@@ -232,8 +236,9 @@ final class ReplicatedObjectTest {
     ReplicatedMap<String, Long> rates = banks.get(0).rates;
     assertThat(get(rates.put("EUR", 1L))).isEmpty();
     for (Bank bank : banks) {
-      assertThat(bank.rateChanges.poll(60, TimeUnit.SECONDS))
-          .isEqualTo(Map.entry("EUR", Optional.of(1L)));
+      while (bank.rateChanges.take().isEmpty()) {
+        assertThat(get(rates.get("EUR"))).contains(1L);
+      }
     }
     assertThat(get(rates.put("EUR", 2L))).contains(1L);
     assertThat(get(rates.putIfAbsent("EUR", 3L))).isFalse();
@@ -242,7 +247,7 @@ final class ReplicatedObjectTest {
     assertThat(get(banks.get(1).rates.all())).isEqualTo(Map.of("EUR", 4L));
     assertThat(get(rates.remove("EUR"))).contains(4L);
     assertThat(get(rates.size())).isZero();
-    while (banks.get(2).rateChanges.take().getValue().isPresent()) {
+    while (banks.get(2).rateChanges.take().isPresent()) {
       assertThat(get(rates.get("EUR"))).isEmpty();
     }
   }
@@ -338,6 +343,24 @@ final class ReplicatedObjectTest {
 
     @Override
     public void load(String saved) {}
+  }
+
+  private static final class FailingListener extends Stateless
+      implements Runnable, SessionListener {
+    @Override
+    public void run() {}
+
+    @Override
+    public void onSessionEnded(long session) {
+      throw new IllegalStateException("expected by the test");
+    }
+  }
+
+  @Test
+  void exceptionAtTheEndOfASessionDoesNotStopTheReplica() {
+    var machine = ReplicatedObject.hosting(Runnable.class, FailingListener::new).apply(Path.of(""));
+    ((SessionListener) machine).onSessionEnded(1);
+    assertThat(machine.query(TypedMachine.CHANGES).getLong(0)).isEqualTo(1);
   }
 
   interface Box {

@@ -30,6 +30,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -267,40 +268,71 @@ final class UpgradeTest {
     return runtime.join(node("a").propose(SessionStateMachine.withoutSession(command)));
   }
 
-  interface Names {
-    void add(String name);
+  interface Named {
+    void rename(String name);
   }
 
-  private static final class ReversedNames implements Names, Savable<SortedSet<String>> {
-    private final SortedSet<String> names = new TreeSet<>(Comparator.reverseOrder());
+  /** Can't be stored while it has certain names. */
+  private static final class Fragile implements Named, Savable<SortedSet<String>> {
+    private final AtomicInteger saves;
+    private String name = "";
+
+    Fragile(AtomicInteger saves) {
+      this.saves = saves;
+    }
 
     @Override
-    public void add(String name) {
-      names.add(name);
+    public void rename(String name) {
+      this.name = name;
     }
 
     @Override
     public SortedSet<String> save() {
-      return new TreeSet<>(names);
+      saves.incrementAndGet();
+      return switch (name) {
+        case "comparator" -> new TreeSet<>(Comparator.reverseOrder());
+        case "exception" -> throw new IllegalStateException("expected by the test");
+        default -> new TreeSet<>(List.of(name));
+      };
     }
 
     @Override
     public void load(SortedSet<String> saved) {
-      names.addAll(saved);
+      name = saved.first();
     }
   }
 
-  @Test
-  void stateThatCannotBeStoredWholeStopsTheNode() {
-    cluster.install(
+  @ParameterizedTest
+  @ValueSource(strings = {"comparator", "exception"})
+  void stateThatCannotBeStoredKeepsItsLogUntilACommandCuresIt(String flaw) {
+    AtomicInteger saves = new AtomicInteger();
+    Consumer<RaftServer.Builder> release =
         builder ->
-            builder.group("orders", ReplicatedObject.hosting(Names.class, ReversedNames::new)),
-        "a");
-    var names = ReplicatedObject.of(cluster.server("a").group("orders"), Names.class);
-    runtime.join(names.runAsync(all -> all.add("x")));
+            builder.group(
+                "orders", ReplicatedObject.hosting(Named.class, () -> new Fragile(saves)));
+    cluster.install(release, "a");
+    rename(flaw);
     assertThatThrownBy(() -> runtime.join(node("a").takeSnapshot()))
-        .hasStackTraceContaining("can't be stored whole");
-    assertThat(node("a").stopped()).isCompletedExceptionally();
+        .hasMessageContaining("the state of Named can't be");
+
+    cluster.start("a", release);
+    runtime.advance(SETTLE);
+    node("a").limitLog(4096);
+    for (int i = 0; i < 100; i++) {
+      rename(flaw);
+    }
+    runtime.advance(SETTLE);
+    assertThat(saves).as("one for each quarter of the limit").hasValueBetween(6, 20);
+    assertThat(node("a").status().firstIndex()).isEqualTo(1);
+
+    rename("long enough for a snapshot".repeat(50));
+    runtime.advance(SETTLE);
+    assertThat(node("a").status().firstIndex()).isGreaterThan(50);
+  }
+
+  private void rename(String name) {
+    var object = ReplicatedObject.of(cluster.server("a").group("orders"), Named.class);
+    runtime.join(object.runAsync(named -> named.rename(name)));
   }
 
   /** The oracle is the set of acknowledged orders, which each replica must have at the end. */
