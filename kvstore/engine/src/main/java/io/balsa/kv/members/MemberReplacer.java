@@ -6,6 +6,7 @@ import io.balsa.kv.model.MemberId;
 import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.request.PeerNetwork;
+import io.balsa.raft.model.HostIdentity;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -72,6 +73,14 @@ public final class MemberReplacer {
     if (request.getClusterId() != context.clusterId()) {
       throw new IllegalArgumentException(
           "this member belongs to cluster " + Long.toHexString(context.clusterId()));
+    }
+    long own = context.node().identity().cluster();
+    if (HostIdentity.areForeign(request.getRaftClusterId(), own)) {
+      throw new IllegalArgumentException(
+          "this member belongs to Raft cluster "
+              + HostIdentity.format(own)
+              + ", not "
+              + HostIdentity.format(request.getRaftClusterId()));
     }
     List<String> urls = urlsOf(member);
     requireGone(member, urls);

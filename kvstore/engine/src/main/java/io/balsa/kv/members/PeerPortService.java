@@ -83,6 +83,7 @@ public final class PeerPortService {
           return Bytes.wrap(
               MembersResponse.newBuilder()
                   .setClusterId(context.clusterId())
+                  .setRaftClusterId(context.node().identity().cluster())
                   .addAllMembers(list.members())
                   .addAllRemovedIds(list.removed().stream().map(MemberId::value).toList())
                   .build()

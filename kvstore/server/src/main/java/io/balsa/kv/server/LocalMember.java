@@ -217,7 +217,12 @@ public final class LocalMember {
             frontend.features());
     Engine created = new Engine(config, parts, resources);
     unknownPeers.serve(created.membership().peerPort());
-    node.addListener(known::update);
+    // Only now, because a blank log that has replaced a lost one may have joined another cluster.
+    node.addListener(
+        status -> {
+          known.recordCluster(node.identity().cluster());
+          known.update(status);
+        });
     return created;
   }
 

@@ -17,6 +17,7 @@ import io.balsa.kv.server.peer.PeerPort;
 import io.balsa.kv.server.peer.PeerPortClient;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Transport;
@@ -51,8 +52,8 @@ public final class SelfRepair {
    * other members must be able to commit this change without the damaged member. The new member becomes a voter when
    * it has caught up (docs/decisions/0014).
    *
-   *   1. query the member list              if there is no response, the repair fails. If the response names this
-   *                                         member as removed, it stops
+   *   1. query the member list              if this member's Raft cluster doesn't respond, the repair fails. If the
+   *                                         response names this member as removed, it stops
    *   2. choose the id of the new member    and write it to the file "repair"; every restart continues this repair
    *   3. request the replacement            from the leader, which calls back at this member's peer URL (MemberReplacer);
    *                                         a restart repeats it, even if it is committed
@@ -162,6 +163,7 @@ public final class SelfRepair {
       }
       PeerPort port = environment.peerPort(config);
       MembersResponse members = queryMembers(self, others, port, damage);
+      directory.knownMembers().cluster().ifPresent(own -> requireCluster(own, members, damage));
       if (!contains(members, self.member()) && !isReplaced(members, pending)) {
         directory.markRemoved();
         throw new RemovedException(config.dataDir());
@@ -201,13 +203,27 @@ public final class SelfRepair {
     }
   }
 
+  private void requireCluster(String own, MembersResponse members, String damage) {
+    String other = HostIdentity.format(members.getRaftClusterId());
+    if (!other.equals(own)) {
+      throw repairFailed(
+          damage,
+          "it belongs to Raft cluster "
+              + own
+              + " (file 'cluster'), but the other members have bootstrapped cluster "
+              + other
+              + ". Keep this directory, which may hold the only copy of the data. To join them without it,"
+              + " remove this member and add a new one");
+    }
+  }
+
   /** Asks the leader for the replacement, and confirms the request on the peer port meanwhile. */
   private MembersResponse replace(
       MemberIdentity self,
       RepairRecord.PendingRepair repair,
       MembersResponse members,
       PeerPort port) {
-    Replacement request = replacement(self, repair);
+    Replacement request = replacement(self, repair, members.getRaftClusterId());
     Duration timeout =
         RESPONSE_TIMEOUT.plus(MemberReplacer.observationTime(config.raft().electionTimeout()));
     AtomicBoolean wasAsked = new AtomicBoolean();
@@ -308,8 +324,10 @@ public final class SelfRepair {
     return new RepairRecord.PendingRepair(self.member(), replacement, damage);
   }
 
-  private static Replacement replacement(MemberIdentity self, RepairRecord.PendingRepair repair) {
+  private static Replacement replacement(
+      MemberIdentity self, RepairRecord.PendingRepair repair, long raftCluster) {
     return Replacement.newBuilder()
+        .setRaftClusterId(raftCluster)
         .setClusterId(self.clusterId())
         .setOldId(repair.old().value())
         .setNewId(repair.replacement().value())

@@ -3,18 +3,25 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.proto.members.Replacement;
 import io.balsa.kv.server.config.ServerConfig;
+import io.balsa.kv.server.peer.PeerPortClient;
+import io.balsa.kv.server.peer.TcpPeerPort;
 import io.balsa.kv.state.store.FileTree;
 import io.balsa.kv.testkit.cluster.Cluster;
 import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.balsa.raft.model.DataCorruptionException;
+import io.balsa.raft.model.HostIdentity;
+import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Self-repair in clusters that have started with one member. */
+/** Self-repair in clusters that have started with one member, or have been bootstrapped twice. */
 @Timeout(180)
 final class GrownClusterRepairTest {
   @TempDir private Path dir;
@@ -37,6 +44,46 @@ final class GrownClusterRepairTest {
       try (KvServer repaired = KvServer.start(firstFlags)) {
         repaired.ready().get(30, TimeUnit.SECONDS);
       }
+    }
+  }
+
+  /** Two founders have lost their disks, and their flags have created an empty cluster that lists the third. */
+  @Test
+  void onlyCopyIsNotReplacedByAnotherClusterWithTheSameFlags() throws Exception {
+    try (Cluster cluster =
+        TestClusters.start(dir, 3, "--heartbeat-interval=20", "--election-timeout=200")) {
+      ClusterMember survivor = cluster.member(2);
+      long own = survivor.server().node().identity().cluster();
+      List<ClusterMember> lost = List.of(cluster.member(0), cluster.member(1));
+      survivor.stop();
+      lost.forEach(ClusterMember::stop);
+      for (ClusterMember member : lost) {
+        FileTree.delete(member.dataDir());
+        member.launch("--balsa-bootstrap-quorum=majority");
+      }
+      lost.forEach(ClusterMember::awaitReady);
+      long foreign = cluster.member(0).server().node().identity().cluster();
+      FileTree.delete(survivor.filesDir().resolve("log"));
+      // This start creates a blank log, which may join the other cluster.
+      assertThatThrownBy(() -> KvServer.start(survivor.config("--balsa-self-repair=false")))
+          .hasMessageContaining("The log was lost");
+
+      SelfRepair repair = SelfRepairTest.impatientRepair(survivor.config());
+      assertThatThrownBy(() -> repair.repair(new DataCorruptionException("no log")))
+          .hasMessageContainingAll(HostIdentity.format(own), HostIdentity.format(foreign));
+      assertThat(survivor.filesDir().resolve("state")).isNotEmptyDirectory();
+      assertThat(survivor.filesDir().resolve("repair")).doesNotExist();
+
+      // The member list and the replacement may come from different clusters.
+      Replacement request =
+          Replacement.newBuilder()
+              .setClusterId(survivor.config().initialCluster().clusterId())
+              .setRaftClusterId(own)
+              .build();
+      PeerPortClient peers = new PeerPortClient(new TcpPeerPort(survivor.config()));
+      URI peer = URI.create(cluster.member(0).peerUrl());
+      assertThatThrownBy(() -> peers.replace(peer, request, Duration.ofSeconds(20)).join())
+          .hasMessageContainingAll(HostIdentity.format(own), HostIdentity.format(foreign));
     }
   }
 

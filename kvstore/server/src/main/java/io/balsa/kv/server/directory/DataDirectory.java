@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * identity     cluster and member that own the data
  * removed      exists if the member was removed from its cluster
  * members      a recent member list, see KnownMembers
+ * cluster      the id of the Raft cluster, see KnownMembers
  * lock         locked by the running process
  * log/         Raft log, unless --wal-dir names another directory
  * log.location where the Raft log is, see LogLocation

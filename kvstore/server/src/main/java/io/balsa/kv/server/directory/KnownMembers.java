@@ -4,9 +4,11 @@ import io.balsa.kv.members.MemberList;
 import io.balsa.raft.NodeStatus;
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.model.Membership;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.zip.CRC32C;
@@ -15,11 +17,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file {@code members}: a recent membership, which tells a member where to find the others while it can't read its
- * log. It may be outdated or missing, and no decision depends on it. Thread-safe.
+ * log. It may be outdated or missing, and no decision depends on it. The file {@code cluster} is a copy of the log's
+ * {@linkplain HostIdentity#cluster cluster id}, which tells these members from others with the same flags. Thread-safe.
  */
 public final class KnownMembers implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KnownMembers.class);
   private static final String FILE = "members";
+  private static final String CLUSTER = "cluster";
 
   private final Disk disk;
   private final Path dir;
@@ -28,6 +32,7 @@ public final class KnownMembers implements AutoCloseable {
   /** The content of the file, or else the members of the identity. */
   private Membership known;
 
+  private long recordedCluster;
   private boolean isClosed;
 
   public KnownMembers(Disk disk, Path dir, MemberIdentity self) {
@@ -62,6 +67,30 @@ public final class KnownMembers implements AutoCloseable {
     } catch (IOException e) {
       log.warn(
           "can't write {}; a repair may not find new members: {}", dir.resolve(FILE), e.toString());
+    }
+  }
+
+  /** Returns the {@linkplain HostIdentity#format formatted} id of the Raft cluster; empty if the member has joined none. */
+  public Optional<String> cluster() throws IOException {
+    Path file = dir.resolve(CLUSTER);
+    return disk.exists(file)
+        ? Optional.of(new String(disk.read(file), StandardCharsets.UTF_8).strip())
+        : Optional.empty();
+  }
+
+  /** Stores the id of the Raft cluster once it isn't 0. Blocks; logs a failure. */
+  public synchronized void recordCluster(long id) {
+    if (isClosed || id == recordedCluster) {
+      return;
+    }
+    try {
+      disk.replace(dir, CLUSTER, (HostIdentity.format(id) + "\n").getBytes(StandardCharsets.UTF_8));
+      recordedCluster = id;
+    } catch (IOException e) {
+      log.warn(
+          "can't write {}; a repair may not detect another cluster: {}",
+          dir.resolve(CLUSTER),
+          e.toString());
     }
   }
 
