@@ -73,7 +73,8 @@ public final class OfflineLog {
    * Makes this node the only voter of its group, in a new epoch. The node becomes the leader as soon as it starts.
    *
    * <p>The node keeps all entries in its log, because it can't tell which of them were committed. Entries that this
-   * node never received are lost, even if they were committed.
+   * node never received are lost, even if they were committed. A stopped host that belongs to no cluster yet bootstraps one
+   * alone at its next start.
    *
    * @param lastApplied the last entry that a durable state machine has applied; empty for an in-memory state machine
    * @param data computes the application data of the new membership from the old membership

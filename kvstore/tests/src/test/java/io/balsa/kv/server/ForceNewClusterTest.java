@@ -3,6 +3,7 @@ package io.balsa.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.kv.ctl.Ctl;
 import io.balsa.kv.members.BootstrapInfo.Kind;
 import io.balsa.kv.model.StartupException;
 import io.balsa.kv.proto.Member;
@@ -64,6 +65,32 @@ final class ForceNewClusterTest {
       }
       assertServes(cluster, "undisturbed");
       assertThat(cluster.member(1).server().stopped().isDone()).as("member 1 stopped").isFalse();
+      assertCanAddMember(cluster);
+    }
+  }
+
+  @Test
+  void restoredMemberWhosePeersNeverStartedCanGrow() throws Exception {
+    String snapshot = dir.resolve("snapshot").toString();
+    try (Cluster source = TestClusters.start(dir.resolve("source"), 1);
+        MemberClient client = new MemberClient(source, 0)) {
+      client.put("key99", "acknowledged99");
+      Ctl.expectSuccess("--endpoints=" + source.member(0).endpoint(), "snapshot", "save", snapshot);
+    }
+    try (Cluster cluster = TestClusters.stopped(dir.resolve("restored"), 3)) {
+      ClusterMember member = cluster.member(0);
+      Ctl.expectSuccess(
+          "snapshot",
+          "restore",
+          snapshot,
+          "--name=m0",
+          "--initial-cluster=" + cluster.initialCluster(),
+          "--initial-advertise-peer-urls=" + member.peerUrl(),
+          "--data-dir=" + member.dataDir());
+      KvServer.start(member.config()).close();
+
+      member.start(FORCE);
+
       assertCanAddMember(cluster);
     }
   }

@@ -32,7 +32,7 @@ record ClosedGroupLog(LogStore store, Consumer<PersistBatch> writer) implements 
 
   @Override
   public Optional<Bytes> readIdentity() {
-    throw ownedByHost();
+    return Optional.empty(); // Hidden, because only the running host may change it.
   }
 
   @Override

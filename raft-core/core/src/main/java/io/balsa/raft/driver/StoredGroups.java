@@ -11,6 +11,8 @@ import io.balsa.raft.model.PersistBatch;
 import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.SnapshotMeta;
 import io.balsa.raft.model.StorageException;
+import io.balsa.raft.protocol.bootstrap.Bootstrap;
+import io.balsa.raft.protocol.bootstrap.DirectoryState;
 import io.balsa.raft.protocol.membership.Epochs;
 import io.balsa.raft.spi.LogStore;
 import io.balsa.raft.spi.SnapshotStore;
@@ -113,6 +115,7 @@ public final class StoredGroups {
       throw new StorageException(
           group + ": a witness has no data. Recover another member. Nothing was written");
     }
+    bootstrapAloneIfUndecided(log);
     recovery.write().map(List::of).ifPresent(log::persist);
     long term =
         Epochs.firstTermAfter(
@@ -135,5 +138,19 @@ public final class StoredGroups {
                 Optional.empty(),
                 List.of(Entry.membership(id, soleVoter).withTime(timeMillis)))));
     return new MembershipEntry(id, soleVoter);
+  }
+
+  /**
+   * Ends the wait for the other first hosts. Precedes the new membership: otherwise, a crash could leave a leader that belongs to no
+   * cluster, and that no node can join.
+   */
+  private static void bootstrapAloneIfUndecided(LogStore log) {
+    log.readIdentity()
+        .map(DirectoryStateCodec::decode)
+        .filter(old -> !old.isDecided())
+        .map(old -> DirectoryState.unused(old.node(), old.directory(), old.origin()))
+        .map(blank -> Bootstrap.begin(blank, new TreeSet<>(List.of(blank.node()))))
+        .map(DirectoryStateCodec::encode)
+        .ifPresent(log::writeIdentity);
   }
 }
