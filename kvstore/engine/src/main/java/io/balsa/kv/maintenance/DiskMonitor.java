@@ -102,6 +102,11 @@ public final class DiskMonitor {
     return headroomBytes;
   }
 
+  /** Whether this member refuses all commands that need space, because no majority has room. */
+  public boolean refusesWrites() {
+    return allowedBytes == 0;
+  }
+
   /** Returns the error to reject a command with, or empty to admit it. Never blocks. */
   public Optional<KvError> refusal(KvCommandOrBuilder command) {
     long allowed = allowedBytes;

@@ -12,6 +12,7 @@ public interface HealthSource {
   /** Returns why the member doesn't serve clients yet; empty once it has caught up after its start. */
   Optional<String> refusal();
 
+  /** Returns the active alarms, and NOSPACE while the member refuses writes because of full disks. */
   Collection<AlarmType> alarms();
 
   /** Returns the work that makes no progress; empty if there is none. */

@@ -2,6 +2,7 @@ package io.balsa.kv.server;
 
 import io.balsa.kv.call.ReadinessGate;
 import io.balsa.kv.http.HealthSource;
+import io.balsa.kv.maintenance.DiskMonitor;
 import io.balsa.kv.proto.AlarmType;
 import io.balsa.kv.request.MemberContext;
 import io.balsa.kv.state.ReadView;
@@ -11,15 +12,18 @@ import io.balsa.raft.spi.RaftRuntime;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Reports whether this member can serve requests. Thread-safe and non-blocking. */
 final class MemberHealth implements HealthSource {
   private final MemberContext member;
   private final ReadinessGate gate;
+  private final DiskMonitor disk;
 
-  MemberHealth(MemberContext member, ReadinessGate gate) {
+  MemberHealth(MemberContext member, ReadinessGate gate, DiskMonitor disk) {
     this.member = member;
     this.gate = gate;
+    this.disk = disk;
   }
 
   @Override
@@ -29,7 +33,9 @@ final class MemberHealth implements HealthSource {
 
   @Override
   public Collection<AlarmType> alarms() {
-    return member.state().alarms().active().stream().map(Alarm::type).toList();
+    Stream<AlarmType> raised = member.state().alarms().active().stream().map(Alarm::type);
+    return (disk.refusesWrites() ? Stream.concat(raised, Stream.of(AlarmType.NOSPACE)) : raised)
+        .toList();
   }
 
   @Override

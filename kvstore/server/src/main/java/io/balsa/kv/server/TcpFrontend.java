@@ -140,7 +140,7 @@ final class TcpFrontend implements Frontend {
             context.runtime(),
             config.http(),
             dispatcher,
-            new MemberHealth(context, engine.gate()),
+            new MemberHealth(context, engine.gate(), engine.disk()),
             measured);
     ClientLimits limits = clientLimits(context, dispatcher);
     serveHttp(monitoring.secured(tls), endpoint.monitoring(), limits.forMonitoring());

@@ -15,6 +15,10 @@ import io.balsa.kv.testkit.cluster.ClusterMember;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -37,6 +41,8 @@ final class DiskSpaceTest {
   private static final int MIB = 1 << 20;
   private static final long QUOTA_BYTES = 100 * MIB;
   private static final long VOLUME_BYTES = 512 * MIB;
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @TempDir private Path dir;
   private long volumeBytes;
@@ -74,6 +80,11 @@ final class DiskSpaceTest {
       long used = bytesIn(member.dataDir());
       peakBytes.accumulateAndGet(used, Math::max);
       return isFilled ? MIB : volumeBytes - used;
+    }
+
+    int statusOf(String path) {
+      HttpRequest request = HttpRequest.newBuilder(URI.create(member.clientUrl() + path)).build();
+      return HTTP.sendAsync(request, BodyHandlers.discarding()).join().statusCode();
     }
 
     boolean acceptsPut() {
@@ -130,15 +141,22 @@ final class DiskSpaceTest {
     cluster.await(
         () -> machines.stream().skip(1).anyMatch(other -> other.server.node().status().isLeader()));
     assertThat(machines).allMatch(Machine::acceptsPut);
+    assertThat(machines).extracting(machine -> machine.statusOf("/health")).containsOnly(200);
 
     machines.get(1).isFilled = true;
     cluster.await(() -> machines.stream().noneMatch(Machine::acceptsPut));
+    assertThat(machines).extracting(machine -> machine.statusOf("/health")).containsOnly(503);
+    assertThat(machines)
+        .extracting(machine -> machine.statusOf("/health?exclude=NOSPACE"))
+        .containsOnly(200);
+    assertThat(machines).extracting(machine -> machine.statusOf("/readyz")).containsOnly(200);
     deleteAll(leader.client);
     assertThat(leader.client.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList())
         .isEmpty();
 
     leader.isFilled = false;
     cluster.await(() -> machines.stream().allMatch(Machine::acceptsPut));
+    assertThat(machines).extracting(machine -> machine.statusOf("/health")).containsOnly(200);
   }
 
   @Test
