@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /** Checks that an empty store returns to the memory and the disk space that it used after its start. For one thread. */
@@ -18,7 +19,11 @@ final class Levels {
       List.of(
           new Gauge("MiB of state", 64, machine -> machine.usedBytes(machine.dataDisk()) >> 20),
           new Gauge("MiB of log", 192, machine -> machine.usedBytes(machine.logDisk()) >> 20),
-          new Gauge("descriptors", 48, Machine::descriptors),
+          new Gauge(
+              "descriptors",
+              24,
+              Machine::descriptors,
+              machine -> ": " + machine.descriptorsByKind()),
           new Gauge("threads", 32, Machine::threads),
           new Gauge("MiB of live heap", 6, machine -> machine.liveHeapBytes() >> 20),
           new Gauge(
@@ -27,7 +32,15 @@ final class Levels {
   private final List<Machine> machines;
   private final Map<Gauge, Long> initial = new LinkedHashMap<>();
 
-  private record Gauge(String unit, long margin, ToLongFunction<Machine> measure) {}
+  private record Gauge(
+      String unit,
+      long margin,
+      ToLongFunction<Machine> measure,
+      Function<Machine, String> details) {
+    Gauge(String unit, long margin, ToLongFunction<Machine> measure) {
+      this(unit, margin, measure, machine -> "");
+    }
+  }
 
   Levels(List<Machine> machines) {
     this.machines = machines;
@@ -60,13 +73,14 @@ final class Levels {
       }
       Testbed.require(
           System.nanoTime() - deadlineNanos < 0,
-          "%s has %d %s, %d s after the keys were deleted and compacted; it started with %d, and may add %d",
+          "%s has %d %s, %d s after the keys were deleted and compacted; it started with %d, and may add %d%s",
           machine.member(),
           value,
           gauge.unit(),
           DEADLINE.toSeconds(),
           level,
-          gauge.margin());
+          gauge.margin(),
+          gauge.details().apply(machine));
       Await.pause(PAUSE);
     }
   }

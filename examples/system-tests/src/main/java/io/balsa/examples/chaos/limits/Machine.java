@@ -14,8 +14,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -105,7 +109,21 @@ record Machine(ClusterMember member) {
   }
 
   long descriptors() {
-    return list(proc("fd").toFile()).size();
+    return descriptorsByKind().values().stream().mapToLong(count -> count).sum();
+  }
+
+  /** Counts descriptors by their targets without numbers. Omits the first of each data file that exists, which is no leak. */
+  Map<String, Long> descriptorsByKind() {
+    Set<Path> seen = new HashSet<>();
+    Map<String, Long> kinds = new TreeMap<>();
+    for (Path file :
+        list(proc("fd").toFile()).stream().flatMap(fd -> target(fd).stream()).toList()) {
+      boolean isData = file.startsWith(dataDisk()) || file.startsWith(logDisk());
+      if (!isData || isDeleted(file) || !seen.add(file)) {
+        kinds.merge(file.toString().replaceAll("\\d+", "N"), 1L, Long::sum);
+      }
+    }
+    return kinds;
   }
 
   long threads() {
@@ -116,17 +134,22 @@ record Machine(ClusterMember member) {
   long usedBytes(Path disk) {
     return bytes(disk.toFile())
         + list(proc("fd").toFile()).stream()
-            .filter(fd -> isDeleted(fd, disk))
+            .filter(
+                fd ->
+                    target(fd).filter(file -> file.startsWith(disk) && isDeleted(file)).isPresent())
             .mapToLong(File::length)
             .sum();
   }
 
-  private static boolean isDeleted(File descriptor, Path disk) {
+  private static boolean isDeleted(Path target) {
+    return target.toString().endsWith(" (deleted)");
+  }
+
+  private static Optional<Path> target(File descriptor) {
     try {
-      Path file = Files.readSymbolicLink(descriptor.toPath());
-      return file.startsWith(disk) && file.toString().endsWith(" (deleted)");
+      return Optional.of(Files.readSymbolicLink(descriptor.toPath()));
     } catch (IOException e) {
-      return false; // The member has just closed it.
+      return Optional.empty(); // The member has just closed it.
     }
   }
 
