@@ -60,8 +60,11 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
   void attach(RaftNode<?> opened) {
     process.checkAlive();
     node = opened;
-    opened.addListener(status -> onLeader(status.leader().isPresent()));
-    opened.addListener(status -> histories.onMembership(group));
+    opened.addListener(
+        status -> {
+          onLeader(status.leader().isPresent());
+          histories.onMembership(group);
+        });
     histories.onOpen(this, directory.replicas.put(group, this));
   }
 
