@@ -116,7 +116,7 @@ final class MembershipChanger {
                 && knowsItsKind(voter, progress)
                 && MemberVersions.isRecentEnough(state.membership(), voter, progress)
                 && (change.requiresCaughtUpVoters()
-                    ? isCaughtUp(leader, progress)
+                    ? isCaughtUp(leader, voter, progress)
                     : hasAcknowledgedAnything(progress));
         if (!mayVote) {
           return true;
@@ -128,12 +128,14 @@ final class MembershipChanger {
 
   /**
    * Returns whether the learner lacks only a few committed entries and has acknowledged an entry of this term. Without
-   * this acknowledgement, a learner that has received no entries would count as caught up while the log is short.
+   * this acknowledgement, a learner that has received no entries would count as caught up while the log is short. It must
+   * also have stored its addition: until then, a former member considers itself removed, and may delete its data (trap M20).
    */
-  private boolean isCaughtUp(LeaderState leader, Progress progress) {
+  private boolean isCaughtUp(LeaderState leader, NodeId learner, Progress progress) {
     long lagMax = Math.min(state.config.appendEntriesMax(), CAUGHT_UP_ENTRIES_MAX);
     return progress.matchIndex() + lagMax >= state.positions.commitIndex()
-        && progress.matchIndex() >= leader.firstIndexOfTerm;
+        && progress.matchIndex() >= leader.firstIndexOfTerm
+        && progress.matchIndex() >= state.memberships.memberSince(learner);
   }
 
   /**
@@ -195,8 +197,7 @@ final class MembershipChanger {
       Progress progress = leader.progress.get(learner);
       boolean isReady =
           progress != null
-              && isCaughtUp(leader, progress)
-              && knowsItsKind(learner, progress)
+              && isCaughtUp(leader, learner, progress)
               && MemberVersions.isRecentEnough(state.membership(), learner, progress)
               && isInContact(leader, learner);
       if (isReady) {

@@ -8,6 +8,7 @@ import io.balsa.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The memberships in the log, oldest first. A membership is in force as soon as its entry is appended. If the entry is
@@ -51,8 +52,17 @@ public final class MembershipHistory {
    * entry that added the witness is compacted, the result is at most the index of the log's base.
    */
   public long witnessSince(NodeId node) {
+    return since(membership -> membership.isWitness(node));
+  }
+
+  /** Like {@link #witnessSince}, for a member of any kind. */
+  public long memberSince(NodeId node) {
+    return since(membership -> membership.contains(node));
+  }
+
+  private long since(Predicate<Membership> condition) {
     long since = 0;
-    for (int i = entries.size() - 1; i >= 0 && entries.get(i).membership().isWitness(node); i--) {
+    for (int i = entries.size() - 1; i >= 0 && condition.test(entries.get(i).membership()); i--) {
       since = entries.get(i).id().index();
     }
     return since;
