@@ -10,6 +10,7 @@ import io.balsa.raft.model.EntryId;
 import io.balsa.raft.model.GroupId;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.model.NodeStoppedException;
+import io.balsa.raft.model.RestoredState;
 import io.balsa.raft.model.StorageException;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.session.SessionResult;
@@ -26,9 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -316,20 +318,26 @@ final class Replicas {
    * first, so that it can't become a voter after the check.
    */
   void deleteIfNotAfter(GroupRecord group) {
+    Predicate<Membership> isAfter =
+        members -> GroupTags.of(members).getGeneration() > group.getSettled();
     Replica replica = open.get(group.getId());
-    BooleanSupplier isNeeded =
-        () ->
-            replica != null
-                && GroupTags.of(replica.status().membership()).getGeneration() > group.getSettled();
-    if (isNeeded.getAsBoolean()) {
+    if (replica != null && isAfter.test(replica.status().membership())) {
       return;
     }
     close(group.getId());
-    if (isNeeded.getAsBoolean()) {
-      tryOpen(group.getId(), group.getName(), Membership.NONE);
-    } else {
+    if (!isAfter.test(storedMembership(GroupId.of(group.getId())))) {
       delete(group.getId());
+    } else if (replica != null) {
+      tryOpen(group.getId(), group.getName(), Membership.NONE);
     }
+  }
+
+  /** Returns the newest membership in the log of a closed replica. */
+  private Membership storedMembership(GroupId group) {
+    AtomicReference<RestoredState> read = new AtomicReference<>();
+    host.useStores(group, (store, snapshots) -> read.set(store.open(group)));
+    RestoredState stored = Objects.requireNonNull(read.get());
+    return stored.membershipAt(stored.lastIndex()).membership();
   }
 
   /** Makes a replica the only voter of its group, in a new timeline, and in an epoch after its own and the known one. */

@@ -10,6 +10,7 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
@@ -22,6 +23,7 @@ import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +97,40 @@ final class RaftServerTest {
     servers.awaitReady();
     assertThat(servers.stored("n4")).isEqualTo(5);
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  /** The late host stops its replica because of a past deletion, and next learns that the replica has moved away. */
+  @Test
+  void staleMetadataDoesNotDeleteAStoppedReplicaThatVotesAgain() {
+    servers.settings = (host, builder) -> builder.config(RaftConfig.DEFAULT);
+    servers.install();
+    servers.admin().setReplicas(2);
+    world.sleep(20 * World.SECOND); // until the preferred hosts lead
+
+    ClusterStatus status = servers.admin().status();
+    String group =
+        Servers.GROUPS.stream()
+            .filter(name -> places(status, name).equals(List.of("n2", "n3")))
+            .findFirst()
+            .orElseThrow();
+    List<Long> lastIndexes = new ArrayList<>();
+    servers.server("n3").onOpen(group, node -> lastIndexes.add(node.status().lastIndex()));
+    RaftAdmin admin = servers.admin();
+    long late = 60 * World.SECOND;
+    servers.network.stopReordering();
+    servers.network.delay(new Link("n1", "n3"), late, late);
+    admin.setReplicas(1);
+    world.sleep(3 * World.SECOND);
+    admin.deleteGroup(group);
+    world.after(late + World.SECOND, () -> servers.stallAgent("n3", 11 * World.SECOND));
+    world.sleep(3 * World.SECOND);
+    admin.undeleteGroup(group);
+    world.sleep(10 * World.SECOND);
+    admin.setReplicas(3);
+    world.sleep(2 * late);
+
+    servers.awaitReady();
+    assertThat(lastIndexes).hasSizeGreaterThan(1).doesNotContain(0L);
   }
 
   @Test
