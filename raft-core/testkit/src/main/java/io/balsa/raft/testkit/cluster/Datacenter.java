@@ -9,8 +9,10 @@ import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -26,6 +28,10 @@ final class Datacenter {
   final Duration retention;
   final Duration sessionTtl;
   final List<Site> sites = new ArrayList<>();
+
+  /** The ids of all clusters so far. Each is checked at the site that has founded it, before its directories can move. */
+  final Set<Long> clusters = new HashSet<>();
+
   final Histories histories = new Histories(this);
 
   Datacenter(World world) {

@@ -179,7 +179,7 @@ final class Host {
       return;
     }
     directory.cluster = identity.cluster();
-    if (center.siteOf(identity.cluster()).isEmpty()) {
+    if (center.clusters.add(identity.cluster())) {
       site.onNewCluster(this, identity.cluster());
     } else if (identity.cluster() != site.cluster) {
       center.world.reached("FOREIGN_DIRECTORY_RUNS");

@@ -76,7 +76,7 @@ final class Site {
         group, any -> new Archive(new MemoryObjects(), Optional.empty()));
   }
 
-  /** Checks a cluster that a host of this site has joined, and that no site has yet. */
+  /** Checks a cluster that a host of this site has joined, and that no host had before. */
   void onNewCluster(Host host, long id) {
     if (cluster == 0) {
       cluster = id;
