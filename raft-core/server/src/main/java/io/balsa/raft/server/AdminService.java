@@ -347,7 +347,7 @@ final class AdminService {
     names.stream()
         .filter(metadata.hosts()::containsKey)
         .forEach(name -> change.addHosts(metadata.host(name).toBuilder().clearDirectory()));
-    Controller.releaseDeletedGroups(metadata, names, change);
+    Controller.releaseDeletedGroups(metadata, names::contains, change);
     return "";
   }
 

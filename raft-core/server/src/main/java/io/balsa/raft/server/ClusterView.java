@@ -117,7 +117,8 @@ record ClusterView(
     if (metadata.version() == 0) {
       pending.add(
           reports.isEmpty()
-              ? "no host of a cluster answers: " + problems
+              ? "no host of a cluster answers. If this is a new installation, call bootstrap: "
+                  + problems
               : "the cluster is starting");
     }
     Collection<List<String>> sides =
@@ -175,15 +176,7 @@ record ClusterView(
   private ClusterStatus.Host status(Metadata metadata, HostRecord host, List<String> pending) {
     HostReport report = reports.get(host.getName());
     if (host.getLeaving()) {
-      boolean isNeeded =
-          metadata.live().stream()
-              .anyMatch(group -> group.getPlacesList().contains(host.getName()));
-      pending.add(
-          host.getName()
-              + " is leaving"
-              + (isNeeded
-                  ? ", but no host can take its replicas. Add one, or lower the number of replicas"
-                  : ""));
+      pending.add(host.getName() + " is leaving" + whyItStays(metadata, host.getName()));
     }
     if (report == null) {
       pending.add(
@@ -204,6 +197,40 @@ record ClusterView(
     }
     return new ClusterStatus.Host(
         host.getName(), host.getEndpoint(), report != null, host.getWitness(), host.getLeaving());
+  }
+
+  private static String whyItStays(Metadata metadata, String host) {
+    for (GroupRecord group : metadata.groupsThatNeed(host)) {
+      if (group.getState() != State.LIVE) {
+        return ", but may still serve the deleted group "
+            + group.getName()
+            + ". If it stays down for good, name it as lost in recover";
+      } else if (group.getPlacesList().contains(host)) {
+        return ", but no host can take its replicas. Add one, or lower the number of replicas";
+      }
+    }
+    return "";
+  }
+
+  /** Names the voters of the newest replica that answer with another directory. */
+  private String adviceOnLostVoters(List<Copy> copies) {
+    List<NodeId> lost = new ArrayList<>();
+    copies.stream()
+        .filter(Copy::hasData)
+        .max(Comparator.comparing(Copy::last))
+        .map(Copy::membership)
+        .orElse(Membership.NONE)
+        .directories()
+        .forEach(
+            (voter, directory) -> {
+              HostReport report = reports.get(voter.value());
+              if (report != null && report.getDirectory() != directory) {
+                lost.add(voter);
+              }
+            });
+    return lost.isEmpty()
+        ? ""
+        : ". " + lost + " have lost their data. If no majority with data can return, call recover";
   }
 
   /** An emptied host can join the other cluster again through any of its seeds, also one that was removed from this cluster. */
@@ -241,7 +268,7 @@ record ClusterView(
     if (isDeleted && group.getHoldersCount() > 0) {
       pending.add(group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
     } else if (!isDeleted && leader.isEmpty()) {
-      pending.add(group.getName() + " has no leader");
+      pending.add(group.getName() + " has no leader" + adviceOnLostVoters(copies));
     } else if (!isDeleted && !Metadata.isSettled(group)) {
       pending.add(group.getName() + " is moving to " + group.getPlacesList());
     } else if (!isDeleted) {

@@ -9,7 +9,6 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +18,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -178,21 +178,23 @@ final class Controller {
 
   private static void removeDrainedHosts(Metadata metadata, MetadataChange.Builder change) {
     for (HostRecord host : metadata.hosts().values()) {
-      if (host.getLeaving()
-          && metadata.live().stream()
-              .noneMatch(group -> group.getHoldersList().contains(host.getName()))) {
+      if (host.getLeaving() && metadata.groupsThatNeed(host.getName()).isEmpty()) {
         change.addRemovedHosts(host.getName());
       }
     }
-    releaseDeletedGroups(metadata, change.getRemovedHostsList(), change);
+    // An undeletion or a recovery can also name former hosts, which can't confirm anything.
+    releaseDeletedGroups(
+        metadata,
+        host -> !metadata.hosts().containsKey(host) || change.getRemovedHostsList().contains(host),
+        change);
   }
 
   /** Records that these hosts run no replicas of deleted groups. */
   static void releaseDeletedGroups(
-      Metadata metadata, Collection<String> hosts, MetadataChange.Builder change) {
+      Metadata metadata, Predicate<String> hosts, MetadataChange.Builder change) {
     for (GroupRecord group : metadata.groups().values()) {
       List<String> holders = new ArrayList<>(group.getHoldersList());
-      if (group.getState() != State.LIVE && holders.removeAll(hosts)) {
+      if (group.getState() != State.LIVE && holders.removeIf(hosts)) {
         change.addGroups(group.toBuilder().clearHolders().addAllHolders(holders));
       }
     }

@@ -103,7 +103,7 @@ final class HostAgent {
     if (!proposal.isDone()) {
       return;
     }
-    Controller.releaseDeletedGroups(metadata, List.of(server.name()), change);
+    Controller.releaseDeletedGroups(metadata, server.name()::equals, change);
     NodeStatus status = node.status();
     if (metadata.version() == 0 || !recordForgotten(metadata, change)) {
       if (Metadata.isEmpty(change) && status.isLeader()) {

@@ -121,6 +121,21 @@ record Metadata(
     return groups.values().stream().filter(group -> group.getName().equals(name));
   }
 
+  /**
+   * Returns the groups that keep a leaving host in the cluster. A removed host never learns of a deletion, so a deleted group counts
+   * while the hosts that haven't stopped it may be a majority.
+   */
+  List<GroupRecord> groupsThatNeed(String host) {
+    return groups.values().stream()
+        .filter(group -> group.getHoldersList().contains(host))
+        .filter(
+            group ->
+                group.getState() == State.LIVE
+                    || !isSettled(group)
+                    || 2 * group.getHoldersCount() > group.getPlacesCount())
+        .toList();
+  }
+
   static boolean isSettled(GroupRecord group) {
     return group.getSettled() == group.getGeneration();
   }

@@ -127,11 +127,9 @@ final class Repair {
         .filter(name -> site.hasArchive)
         .forEach(name -> site.groups.restore(operator, name, Instant.MAX));
     matches(STRANGER, advice)
+        .filter(name -> site.damage.recoveries > 0) // Only a recovery forgets hosts.
         .map(site::host)
-        .forEach(
-            host ->
-                operator.attempt(
-                    "add " + host.name, admin -> admin.addHost(host.name, host.endpoint)));
+        .forEach(this::add);
     if (wrong.isEmpty()
         && site.damage.mayHaveLostMajority
         && NEEDS_RECOVERY.matcher(advice).find()) {
@@ -144,6 +142,15 @@ final class Repair {
     return site.hosts.stream()
         .filter(host -> listed.contains(host.endpoint))
         .map(host -> host.name);
+  }
+
+  private void add(Host host) {
+    if (site.wanted.isEmpty()) {
+      operator.attempt("add " + host.name, admin -> admin.addHost(host.name, host.endpoint));
+    } else if (!site.wanted.contains(host)) {
+      site.wanted = Stream.concat(site.wanted.stream(), Stream.of(host)).toList();
+      site.hosts.forEach(each -> each.stop(0));
+    }
   }
 
   private void completeSeeds(Host host) {

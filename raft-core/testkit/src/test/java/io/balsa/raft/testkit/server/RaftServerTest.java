@@ -55,6 +55,7 @@ final class RaftServerTest {
         .rootCause()
         .hasMessageContaining("RaftAdmin.bootstrap");
     assertThat(servers.server("n1").whyNotReady()).isPresent();
+    assertThat(servers.admin().status().toString()).contains("call bootstrap");
 
     servers.admin().bootstrap();
     servers.awaitReady();
@@ -298,6 +299,8 @@ final class RaftServerTest {
     servers.crash("n3");
     assertThatThrownBy(() -> servers.admin().recover(List.of("n2")))
         .hasMessageContaining("n3 doesn't answer");
+    assertThat(servers.admin().status().toString())
+        .contains("a has no leader. [n2] have lost their data");
 
     assertThat(servers.admin().recover(List.of("n2", "n3")))
         .containsAll(Servers.GROUPS)

@@ -1,0 +1,78 @@
+package io.balsa.raft.testkit.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Hosts that are removed while they have replicas of a deleted group. */
+final class DeletedGroupsTest {
+  private final World world = new World(1);
+  private final Servers servers = new Servers(world);
+
+  @AfterEach
+  void closeWorld() {
+    world.close();
+  }
+
+  @Test
+  void silentHostThatCanStillServeADeletedGroupStaysUntilItIsNamedAsLost() {
+    servers.settings = (host, builder) -> builder.replicas(1);
+    servers.install();
+    List<String> groups = groupsOn("n2");
+    servers.crash("n2");
+    groups.forEach(servers.admin()::deleteGroup);
+    servers.admin().removeHost("n2");
+
+    assertThatThrownBy(() -> servers.admin().createGroup(groups.get(0)))
+        .hasMessageContaining("[n2] haven't confirmed");
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("name it as lost"));
+
+    assertThat(servers.admin().recover(List.of("n2"))).isEmpty();
+    servers.admin().createGroup(groups.get(0));
+    servers.awaitReady();
+  }
+
+  @Test
+  void silentMinorityOfADeletedGroupIsRemoved() {
+    removeHostOfDeletedGroup();
+
+    assertThat(servers.admin().status().hosts())
+        .extracting(ClusterStatus.Host::name)
+        .doesNotContain("n3");
+  }
+
+  @Test
+  void groupThatIsDeletedAgainDoesNotWaitForARemovedHost() {
+    removeHostOfDeletedGroup();
+    servers.stallAgent("n2", 10 * World.SECOND); // The group can't move yet.
+    servers.admin().undeleteGroup("a");
+    servers.admin().deleteGroup("a");
+
+    servers.admin().createGroup("a");
+    assertThat(servers.add("a", 1)).isEqualTo(1);
+  }
+
+  private void removeHostOfDeletedGroup() {
+    servers.install();
+    servers.crash("n3");
+    servers.admin().deleteGroup("a");
+    servers.start("n4");
+    servers.admin().addHost("n4", "n4");
+    world.await(() -> servers.server("n4").whyNotReady().isEmpty(), 60 * World.SECOND);
+    servers.admin().removeHost("n3");
+    servers.awaitReady();
+  }
+
+  private List<String> groupsOn(String host) {
+    return servers.admin().status().groups().stream()
+        .filter(group -> group.places().contains(host))
+        .map(ClusterStatus.Group::name)
+        .toList();
+  }
+}
