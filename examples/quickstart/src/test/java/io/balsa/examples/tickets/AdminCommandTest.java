@@ -38,7 +38,7 @@ class AdminCommandTest {
       run(0, "SEEDS bootstrap");
       assertThat(server.identity().cluster()).isEqualTo(cluster);
 
-      run(0, "SEEDS create-group own");
+      assertThat(run(0, "SEEDS create-group own")).contains("await-ready");
       run(0, "SEEDS await-ready");
       assertThat(run(0, "SEEDS status")).containsPattern("own +n1 +n1 +n1");
       assertThat(json(0).getAsJsonArray("groups").get(2).toString())
@@ -55,6 +55,7 @@ class AdminCommandTest {
     "2, status, name the endpoints",
     "2, SEEDS add-host n4, no command add-host with 1 arguments",
     "2, SEEDS status --jsno, unknown option --jsno",
+    "2, --timeout=0 SEEDS bootstrap --json, only status",
     "2, SEEDS set-replicas 10, must be 1 to 9",
     "2, SEEDS restore-group a yesterday, yesterday",
     "2, no-port status, host:port",

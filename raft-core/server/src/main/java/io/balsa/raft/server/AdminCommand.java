@@ -27,7 +27,8 @@ public final class AdminCommand {
         set-replicas COUNT          sets the number of voters in each group
         create-group NAME           also: delete-group, undelete-group
         restore-group NAME [TIME]   creates it from the archive, up to a time like 2030-01-31T12:00:00Z
-        recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS
+        recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
+                                    Recovered locks grant nothing for a minute
 
         --json                      prints the status as JSON
         --timeout=SECONDS           gives up after this time (default: 30)
@@ -102,6 +103,7 @@ public final class AdminCommand {
 
   private static int execute(
       RaftClient client, String command, List<String> args, boolean isJson, PrintStream out) {
+    require(!isJson || command.equals("status"), "only status has --json");
     RaftAdmin admin = client.admin();
     switch (command + "/" + args.size()) {
       case "status/0" -> {
@@ -128,6 +130,10 @@ public final class AdminCommand {
           throw new IllegalArgumentException(
               "there is no command " + command + " with " + args.size() + " arguments");
     }
+    out.println(
+        command.equals("await-ready")
+            ? "ready"
+            : "accepted; run await-ready before you stop a host");
     return 0;
   }
 

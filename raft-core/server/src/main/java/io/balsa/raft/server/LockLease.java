@@ -12,11 +12,14 @@ import io.balsa.raft.session.SessionException.Reason;
 import io.balsa.raft.spi.RaftRuntime;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The lease that all holders and waiters of a process share if they have the same TTL. It has one update in flight, which
@@ -31,6 +34,7 @@ final class LockLease {
    * The process counts from before its update was sent, and the members count from after it was applied. Only the result of
    * an update grants a permit or extends the validity.
    */
+  private static final Logger log = LoggerFactory.getLogger(LockLease.class);
   private static final int UPDATE_BYTES_TARGET = 16 << 10;
   private static final int RELEASES_PER_UPDATE_MAX = 1024;
   private static final Set<Reason> TEMPORARY_FAILURES =
@@ -67,6 +71,7 @@ final class LockLease {
   private long announcedToken;
 
   private boolean isPolling;
+  private boolean isOutageLogged;
   private RaftRuntime.Timer renewal = () -> {};
   private RaftRuntime.Timer expiry = () -> {};
 
@@ -180,6 +185,12 @@ final class LockLease {
   private void onFailure(Update update, Throwable failure) {
     if (Hosts.unwrap(failure) instanceof SessionException ended
         && TEMPORARY_FAILURES.contains(ended.reason())) {
+      if (ended.reason() == Reason.TIMED_OUT && !isOutageLogged) {
+        isOutageLogged = true;
+        log.warn(
+            "the locks are unavailable; retrying: {}",
+            Objects.requireNonNullElse(ended.getCause(), ended).getMessage());
+      }
       update.getRequestsList().forEach(request -> repeat(request.getNumber()));
       clock.retry(this::update);
     } else {
@@ -193,6 +204,7 @@ final class LockLease {
       return;
     }
     state = State.IDLE;
+    isOutageLogged = false;
     header.setOpenedAt(result.getOpenedAt());
     extendValidity(sentAt + trustNanos / 5 * 4);
     for (long number : update.getReleasesList()) {

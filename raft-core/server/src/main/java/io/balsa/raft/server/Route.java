@@ -30,6 +30,8 @@ final class Route {
   /** The rounds of a search after the last request, which outlast the backoff of a session. */
   private static final int ROUNDS = 12;
 
+  private static final String NO_REPLICA = "has no replica";
+
   private final String group;
   private final Hosts hosts;
   private final RaftRuntime.Lane lane;
@@ -171,13 +173,18 @@ final class Route {
     if (response.cluster() == 0) {
       return "belongs to no cluster; see RaftAdmin.bootstrap and addHost";
     }
-    return response.rank() == Rank.ABSENT ? "has no replica" : "knows no leader";
+    return response.rank() == Rank.ABSENT ? NO_REPLICA : "knows no leader";
   }
 
   /** Adds the last problem with each host to an exception, as its cause. */
   synchronized Throwable explain(Throwable failure) {
+    String advice =
+        problems.values().stream().allMatch(NO_REPLICA::equals)
+            ? ". Check the name; RaftAdmin.status lists the groups"
+            : "";
     return problems.isEmpty()
         ? failure
-        : failure.initCause(new IOException("the last problems with " + group + ": " + problems));
+        : failure.initCause(
+            new IOException("the last problems with " + group + ": " + problems + advice));
   }
 }

@@ -108,23 +108,47 @@ final class MisuseTest {
   @Test
   void groupThatOnlySomeHostsDeclareIsLoggedOnce() {
     cluster.install(builder -> {}, "a", "b", "c");
-    Logger logger = (Logger) LoggerFactory.getLogger("io.balsa.raft.server.Controller");
+    assertThat(
+            warnings(
+                "Controller",
+                () ->
+                    cluster.start(
+                        "a",
+                        builder -> builder.group("lonely", directory -> new Servers.Counter()))))
+        .filteredOn(line -> line.contains("lonely"))
+        .hasSizeBetween(1, 3)
+        .allMatch(line -> line.contains("[b, c]"));
+  }
+
+  @Test
+  void lockThatWaitsForABootstrapSaysSoOnce() {
+    var locks = cluster.start("a", builder -> {}).locks().withTtl(ofSeconds(4));
+    assertThat(
+            warnings(
+                "LockLease",
+                () -> {
+                  var unused = locks.acquire("printer");
+                }))
+        .singleElement()
+        .asString()
+        .contains("RaftAdmin.bootstrap");
+  }
+
+  /** Returns what a class of the server logs within 20 seconds. */
+  private List<String> warnings(String source, Runnable action) {
+    Logger logger = (Logger) LoggerFactory.getLogger("io.balsa.raft.server." + source);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.setLevel(Level.WARN);
     logger.addAppender(lines);
     try {
-      cluster.start("a", builder -> builder.group("lonely", directory -> new Servers.Counter()));
+      action.run();
       runtime.advance(ofSeconds(20));
     } finally {
       logger.detachAppender(lines);
       logger.setLevel(null);
     }
-    assertThat(lines.list)
-        .extracting(ILoggingEvent::getFormattedMessage)
-        .filteredOn(line -> line.contains("lonely"))
-        .hasSizeBetween(1, 3)
-        .allMatch(line -> line.contains("[b, c]"));
+    return lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
   }
 
   @Test

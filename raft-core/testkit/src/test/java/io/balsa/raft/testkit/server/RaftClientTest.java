@@ -294,7 +294,8 @@ final class RaftClientTest {
     assertFails(group.propose(DRAW), SessionException.Reason.TIMED_OUT, false);
     assertThatThrownBy(() -> runtime.join(group.query(ReadMode.LEASE, DRAW)))
         .hasCauseInstanceOf(ReadFailedException.class)
-        .hasStackTraceContaining("a=has no replica");
+        .hasStackTraceContaining("a=has no replica")
+        .hasStackTraceContaining("Check the name");
     cluster.start("a", RaftClientTest::declare);
     draw();
     losesResponses = true;
