@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 final class LockMachineTest {
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
@@ -82,6 +83,21 @@ final class LockMachineTest {
     var unused = machine.takeChangedQueries();
     apply(update(100).addReleases("x".hashCode()));
     assertThat(machine.takeChangedQueries()).containsExactly(LockMachine.grantsQuery(99));
+  }
+
+  /** Takes about a second, but minutes if each command visits all waiters. */
+  @Test
+  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void waitersOfOneLockDoNotSlowAnother() {
+    for (long lease = 2; lease < 80_000; lease++) {
+      apply(request(lease, "hot"));
+    }
+    var unused = machine.takeChangedQueries();
+
+    for (int i = 0; i < 40_000; i++) {
+      apply(request(1, "other").addReleases("other".hashCode()));
+      assertThat(machine.takeChangedQueries()).hasSize(1);
+    }
   }
 
   @Test

@@ -46,10 +46,12 @@ final class RemoteLocksTest {
     final ReplicatedLocks locks = client.locks();
     boolean isCut;
     int requests;
+    long sentBytes;
     CompletableFuture<Void> responses = CompletableFuture.completedFuture(null);
 
     CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
       requests++;
+      sentBytes += request.size();
       return isCut
           ? CompletableFuture.failedFuture(new ConnectException())
           : network
@@ -105,10 +107,12 @@ final class RemoteLocksTest {
     runtime.advance(ofSeconds(1));
     long before = node().status().lastIndex();
     b.requests = 0;
+    b.sentBytes = 0;
     runtime.advance(ofSeconds(15));
     runtime.join(runtime.join(b.locks.tryAcquire("other", ZERO)).orElseThrow().release());
     assertThat(node().status().lastIndex() - before).isLessThan(20);
     assertThat(b.requests).isLessThan(20);
+    assertThat(b.sentBytes).isLessThan(3000);
 
     first.close();
     runtime.join(waiters.get(0)).close();

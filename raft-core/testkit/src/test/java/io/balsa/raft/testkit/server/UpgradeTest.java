@@ -50,6 +50,11 @@ final class UpgradeTest {
 
   record UnmarkedOrder(long id, @Nullable String coupon) {}
 
+  record OldItem(long id, long size) {}
+
+  /** The order of the components gives equal values another encoding. */
+  record Item(long size, long id, @Since(2) long weight) {}
+
   private record Release<O>(int version, Class<O> type) {
     void declare(RaftServer.Builder builder) {
       builder
@@ -178,18 +183,22 @@ final class UpgradeTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void entriesOfTheOldVersionCanBeFoundAndReplaced(boolean fromSnapshot) {
-    bootstrap("a");
-    Maps<OldOrder> old = client(OLD);
-    runtime.join(old.orders.put(1L, new OldOrder(1)));
-    runtime.join(old.notes.put(new OldOrder(1), "note"));
+    Release<OldItem> first = new Release<>(0, OldItem.class);
+    cluster.install(first::declare, "a");
+    Maps<OldItem> old = client(first);
+    runtime.join(old.orders.put(1L, new OldItem(1, 2)));
+    runtime.join(old.notes.put(new OldItem(1, 2), "note"));
     if (fromSnapshot) {
       runtime.join(node("a").takeSnapshot());
+      runtime.join(cluster.node("a", "notes").takeSnapshot());
     }
-    Maps<Order> a = start("a", NEW);
-    Order seen = runtime.join(a.orders.get(1L)).orElseThrow();
-    assertThat(runtime.join(a.orders.replace(1L, seen, new Order(1, "SALE")))).isTrue();
-    assertThat(runtime.join(a.orders.replace(1L, seen, new Order(1, "LATE")))).isFalse();
-    Order key = runtime.join(a.notes.all()).keySet().iterator().next();
+
+    Maps<Item> a = start("a", new Release<>(2, Item.class));
+
+    Item seen = runtime.join(a.orders.get(1L)).orElseThrow();
+    assertThat(runtime.join(a.orders.replace(1L, seen, new Item(2, 1, 3)))).isTrue();
+    assertThat(runtime.join(a.orders.replace(1L, seen, new Item(2, 1, 4)))).isFalse();
+    Item key = runtime.join(a.notes.all()).keySet().iterator().next();
     assertThat(runtime.join(a.notes.get(key))).contains("note");
   }
 
@@ -202,6 +211,20 @@ final class UpgradeTest {
 
     start("a", NEW);
     runtime.join(client.orders.put(1L, new Order(1, "SALE")));
+  }
+
+  @Test
+  void clientWithANewGroupUsesTheLocksAtOnceAndTheGroupAfterTheUpgrade() {
+    cluster.install(builder -> {}, "a");
+    RaftService client = cluster.connect("a");
+    ReplicatedMap<Long, Order> orders = NEW.on(client).orders;
+    assertRefused(orders.put(1L, new Order(1, "SALE")), "timed out");
+    assertThat(runtime.join(client.locks().acquire("before")).isValid()).isTrue();
+
+    start("a", NEW);
+
+    assertThat(runtime.join(orders.put(1L, new Order(1, "SALE")))).isEmpty();
+    assertThat(runtime.join(client.locks().acquire("after")).isValid()).isTrue();
   }
 
   @Test
