@@ -92,8 +92,11 @@ final class Histories {
             && before.wasNeeded
             && before.status().persistedIndex() > 0
             && replica.status().lastIndex() == 0;
+    // A starting host opens a replica whose purge a crash has interrupted.
+    boolean mayBePurged =
+        replica.host.server().isEmpty() && site.groups.deletions(replica.name) > 0;
     center.check(
-        !hasLostData || !site.damage.named.isEmpty(),
+        !hasLostData || mayBePurged || !site.damage.named.isEmpty(),
         "VoterKeepsData",
         () -> replica + " was deleted while it was a voter");
     checkFormerGroupHasStopped(site, replica);

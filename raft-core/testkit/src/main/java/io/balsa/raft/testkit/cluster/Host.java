@@ -115,7 +115,7 @@ final class Host {
       builder.hosts(Site.seeds(wanted));
     }
     if (site.hasArchive) {
-      builder.archive(site::archive, ArchiverConfig.DEFAULT);
+      builder.archive(group -> site.archive(group, cluster()), ArchiverConfig.DEFAULT);
     }
     return isWitness ? builder.witness() : builder;
   }

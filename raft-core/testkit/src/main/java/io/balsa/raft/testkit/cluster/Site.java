@@ -3,6 +3,8 @@ package io.balsa.raft.testkit.cluster;
 import io.balsa.raft.archive.Archive;
 import io.balsa.raft.model.HostIdentity;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -71,9 +73,16 @@ final class Site {
         .collect(Collectors.joining(","));
   }
 
-  Archive archive(String group) {
-    return archives.computeIfAbsent(
-        group, any -> new Archive(new MemoryObjects(), Optional.empty()));
+  /** Another cluster writes only beside this one. Alone, it would look like a predecessor, whose data the operator wants back. */
+  Archive archive(String group, long user) {
+    Archive empty = new Archive(new MemoryObjects(), Optional.empty());
+    Archive own =
+        archives.computeIfAbsent(group, any -> new Archive(new MemoryObjects(), Optional.empty()));
+    try {
+      return HostIdentity.areForeign(user, cluster) && own.timelineIds().isEmpty() ? empty : own;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Checks a cluster that a host of this site has joined, and that no host had before. */
