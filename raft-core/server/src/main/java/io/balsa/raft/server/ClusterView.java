@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -188,9 +190,10 @@ record ClusterView(
               + (foreign.contains(host.getEndpoint()) ? adviceOnForeignHosts() : ""));
     } else if (leftBehind().stream().anyMatch(copy -> copy.source().equals(report))) {
       pending.add(host.getName() + " has missed a recovery; call recover again");
-    } else if (!current().isEmpty()
-        && (report.getDirectory() != host.getDirectory()
-            || !current().contains(endpoints.get(host.getName())))) {
+    } else if (current().isEmpty()) {
+      addUnknownVoters(report, pending);
+    } else if (report.getDirectory() != host.getDirectory()
+        || !current().contains(endpoints.get(host.getName()))) {
       pending.add(
           host.getName()
               + " hasn't caught up with the metadata. With an empty directory, its seeds must name a running host");
@@ -212,14 +215,34 @@ record ClusterView(
     return "";
   }
 
-  /** Names the voters of the newest replica that answer with another directory. */
-  private String adviceOnLostVoters(List<Copy> copies) {
-    List<NodeId> lost = new ArrayList<>();
-    copies.stream()
+  private static Membership newestMembership(List<Copy> copies) {
+    return copies.stream()
         .filter(Copy::hasData)
         .max(Comparator.comparing(Copy::last))
         .map(Copy::membership)
-        .orElse(Membership.NONE)
+        .orElse(Membership.NONE);
+  }
+
+  /** Names the voters that a host can't tell from clients, and refuses, unless its seeds or a running peer name them. */
+  private void addUnknownVoters(HostReport host, List<String> pending) {
+    List<Copy> copies = copies(Metadata.GROUP);
+    for (Copy own : copies) {
+      if (own.source().equals(host) && own.hasData()) {
+        Set<NodeId> unknown = new TreeSet<>(newestMembership(copies).voters());
+        unknown.removeAll(own.membership().members());
+        if (!unknown.isEmpty()) {
+          pending.add(
+              "%s has missed the addition of %s. Its seeds must name them"
+                  .formatted(own.host(), unknown));
+        }
+      }
+    }
+  }
+
+  /** Names the voters of the newest replica that answer with another directory. */
+  private String adviceOnLostVoters(List<Copy> copies) {
+    List<NodeId> lost = new ArrayList<>();
+    newestMembership(copies)
         .directories()
         .forEach(
             (voter, directory) -> {
