@@ -63,7 +63,7 @@ class ChainMachine implements StateMachine<Bytes>, AutoCloseable {
     opened.addListener(
         status -> {
           onLeader(status.leader().isPresent());
-          histories.onMembership(group);
+          histories.onMembership(group, status);
         });
     histories.onOpen(this, directory.replicas.put(group, this));
   }

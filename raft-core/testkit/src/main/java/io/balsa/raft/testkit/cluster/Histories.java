@@ -105,12 +105,15 @@ final class Histories {
   }
 
   /** A group can remove a closed replica, whose host may delete it afterwards. */
-  void onMembership(long group) {
+  void onMembership(long group, NodeStatus seen) {
     for (ChainMachine closed : replicas) {
       if (closed.group == group
           && closed.wasNeeded
           && closed.directory.disk.files().exists(closed.state)) {
-        closed.wasNeeded = isNeeded(closed);
+        NodeStatus own = closed.status();
+        closed.wasNeeded =
+            seen.membershipId().compareTo(own.membershipId()) <= 0
+                || seen.membership().isVoter(own.self());
       }
     }
   }

@@ -15,12 +15,16 @@ import java.util.function.Function;
 /** The clients and servers of a site that compete for one lock or semaphore, give up waiting, and release it. */
 final class LockUsers {
   private static final int WAITERS_MAX = 4;
-  private static final Duration TTL = Duration.ofSeconds(4);
 
   private final Datacenter center;
   private final Site site;
   private final List<Client> clients;
   private final int permits;
+
+  /** Whether holds last for longer than a recovery takes. */
+  private final boolean holdsLong;
+
+  private final Duration ttl;
 
   /** Tells for each token so far whether its holder still relies on it. */
   private final SortedMap<Long, BooleanSupplier> holds = new TreeMap<>();
@@ -33,6 +37,8 @@ final class LockUsers {
     this.site = site;
     this.clients = clients;
     permits = center.oneIn(4) ? 2 : 1;
+    holdsLong = center.world.isEnabled("long-holds", 0.4);
+    ttl = Duration.ofSeconds(holdsLong ? 15 : 4);
   }
 
   void act() {
@@ -40,7 +46,7 @@ final class LockUsers {
     if (waiters.size() == WAITERS_MAX) {
       return;
     }
-    Duration timeout = Duration.ofNanos(center.someNanos());
+    Duration timeout = holdsLong ? ttl : Duration.ofNanos(center.someNanos());
     Host host = center.pick(site.hosts);
     Client client = center.pick(clients);
     if (center.oneIn(3) && host.cluster() == site.cluster && host.server().isPresent()) {
@@ -56,7 +62,7 @@ final class LockUsers {
       RaftService service, SimProcess process, Duration timeout) {
     waiters.add(process);
     return CompletableFuture.supplyAsync(
-            () -> service.locks().withTtl(TTL).tryAcquirePermit("lock", permits, timeout),
+            () -> service.locks().withTtl(ttl).tryAcquirePermit("lock", permits, timeout),
             process::spawn)
         .thenCompose(Function.identity())
         .handle(
@@ -89,7 +95,9 @@ final class LockUsers {
             () -> process + " has received the old token " + token);
       }
     }
-    center.world.after(center.someNanos() / 2, () -> process.spawn(() -> release(process, hold)));
+    center.world.after(
+        holdsLong ? ttl.toNanos() : center.someNanos() / 2,
+        () -> process.spawn(() -> release(process, hold)));
   }
 
   private void release(SimProcess process, LockHold hold) {
@@ -112,7 +120,7 @@ final class LockUsers {
         isGranted, "Serves", () -> client.process + " doesn't get the lock of the ready cluster");
     center.await(
         () -> unreportedLosses == 0,
-        2 * TTL.toNanos(),
+        2 * ttl.toNanos(),
         "LossIsReported",
         () -> "a holder doesn't learn that it has lost the lock");
   }
