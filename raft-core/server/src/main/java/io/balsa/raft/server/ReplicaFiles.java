@@ -49,7 +49,7 @@ final class ReplicaFiles {
     this.superseded = onDisk(() -> SupersededReplicas.open(server, lane, isHealthy));
     this.running = onDisk(() -> list(root.resolve(RUNNING)));
     this.deleted = onDisk(() -> list(root.resolve(DELETED)));
-    deleted.keySet().removeAll(running.keySet());
+    running.keySet().forEach(group -> unmark(DELETED, deleted, group)); // A crash can leave both.
     String kind = server.settings().isWitness ? "witness" : "data host";
     String stored = onDisk(() -> storedKind(kind));
     if (!stored.equals(

@@ -3,13 +3,16 @@ package io.balsa.raft.testkit.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.testkit.world.World;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Hosts that are removed while they have replicas of a deleted group. */
+/** Hosts that crash or are removed while they have replicas of a deleted group. */
 final class DeletedGroupsTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);
@@ -56,6 +59,21 @@ final class DeletedGroupsTest {
 
     servers.admin().createGroup("a");
     assertThat(servers.add("a", 1)).isEqualTo(1);
+  }
+
+  @Test
+  void startRemovesTheMarkOfAnInterruptedDeletion() throws IOException {
+    servers.install();
+    servers.crash("n1");
+    Disk files = servers.disk("n1").files();
+    Path running = Servers.DATA.resolve("groups");
+    Path deleted = Servers.DATA.resolve("deleted");
+    String id = files.list(running).get(0);
+    files.replace(deleted, id, files.read(running.resolve(id)));
+
+    servers.start("n1");
+
+    assertThat(files.list(deleted)).isEmpty();
   }
 
   private void removeHostOfDeletedGroup() {
