@@ -115,6 +115,7 @@ record Recovery(ClusterView view, Set<String> lost) {
                             && copy.isVoterIn(members)
                             && copy.last().compareTo(candidate.last()) <= 0);
     return !isWitness(candidate)
+        && !candidate.report().getRemoved()
         && candidate.isVoterIn(members)
         && isMajority(members.voters(), votes)
         && (!members.isJoint() || isMajority(members.outgoingVoters(), votes));

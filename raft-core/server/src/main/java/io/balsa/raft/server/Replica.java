@@ -76,6 +76,7 @@ record Replica(
           NodeStatus status = status();
           return report
               .setBlank(isBlank())
+              .setRemoved(status.participation() == Participation.REMOVED)
               .setReady(isReady)
               .setLeader(status.leader().map(NodeId::value).orElse(""))
               .setEpoch(epoch())

@@ -362,6 +362,22 @@ final class RaftServerTest {
   }
 
   @Test
+  void fencedMajorityIsRecoveredAfterTheSurvivorHasLostItsDisk() {
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.crash("n2", "n3");
+    servers.admin().recover(List.of("n2", "n3"));
+    Stream.of("n2", "n3").forEach(servers::start);
+    world.sleep(10 * World.SECOND);
+    servers.wipe("n1");
+
+    servers.admin().recover(List.of("n1"));
+
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
   void recoveryDoesNotOverruleAMajorityThatOnlyTheAdministratorCannotReach() {
     servers.install();
     servers.network.cut(
