@@ -25,7 +25,8 @@ public final class AdminCommand {
         add-host NAME HOST:PORT     adds a host, or changes its endpoint
         remove-host NAME            moves its replicas to other hosts, and removes it
         set-replicas COUNT          sets the number of voters in each group
-        create-group NAME           also: delete-group, undelete-group
+        create-group NAME           also: delete-group
+        undelete-group NAME [TIME]  brings back the last deleted group, or the one that existed at this time
         restore-group NAME [TIME]   creates it from the archive, up to a time like 2030-01-31T12:00:00Z
         recover [LOST_HOST,...]     recovers groups without a majority; CAN LOSE COMMANDS.
                                     Recovered locks grant nothing for a minute
@@ -119,6 +120,7 @@ public final class AdminCommand {
       case "create-group/1" -> admin.createGroup(args.get(0));
       case "delete-group/1" -> admin.deleteGroup(args.get(0));
       case "undelete-group/1" -> admin.undeleteGroup(args.get(0));
+      case "undelete-group/2" -> admin.undeleteGroup(args.get(0), Instant.parse(args.get(1)));
       case "restore-group/1" -> admin.restoreGroup(args.get(0), Instant.MAX);
       case "restore-group/2" -> admin.restoreGroup(args.get(0), Instant.parse(args.get(1)));
       case "recover/0", "recover/1" ->

@@ -13,6 +13,7 @@ import io.balsa.raft.server.wire.ClusterWire.HostRecord;
 import io.balsa.raft.server.wire.ClusterWire.HostReport;
 import io.balsa.raft.server.wire.ClusterWire.MetadataChange;
 import io.balsa.raft.spi.RaftRuntime;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -263,11 +264,11 @@ final class AdminService {
           "the group " + name + " exists. Delete it before you restore it");
     } else if (!server.settings().hasMachine(name)) {
       return "it has no state machine for " + name + "; see RaftServer.Builder.group";
-    } else if (request.hasRestoreMillis()) {
-      var unused = archives.reader(name, request.getRestoreMillis());
-    } else {
+    } else if (!request.hasRestoreMillis()) {
       archives.requireEmpty(name);
     }
+    String history =
+        request.hasRestoreMillis() ? archives.history(name, request.getRestoreMillis()) : "";
     NewGroups groups = newGroups(metadata);
     OptionalLong restoreMillis =
         request.hasRestoreMillis()
@@ -279,7 +280,10 @@ final class AdminService {
         .or(() -> isEmptyLocks ? formerHolds(metadata) : Optional.empty())
         .orElseGet(
             () -> {
-              groups.create(name, request.getId(), restoreMillis).ifPresent(change::addGroups);
+              groups
+                  .create(name, request.getId(), restoreMillis)
+                  .ifPresent(
+                      group -> change.addGroups(group.toBuilder().setRestoreHistory(history)));
               return "too few hosts have joined";
             });
   }
@@ -324,7 +328,10 @@ final class AdminService {
       return "";
     } else if (metadata.named(group.getName()).anyMatch(other -> other.getState() == State.LIVE)) {
       throw new IllegalStateException(
-          "another group has the name " + group.getName() + ". Delete it first");
+          "another group has the name "
+              + group.getName()
+              + ". Delete it first, and repeat this call with the time "
+              + Instant.ofEpochMilli(group.getDeletedMillis()));
     }
     return newGroups(metadata)
         .obstacle(group.getName())

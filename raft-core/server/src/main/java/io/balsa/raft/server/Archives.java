@@ -8,6 +8,7 @@ import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.GroupId;
+import io.balsa.raft.model.InvalidConfigException;
 import io.balsa.raft.model.Membership;
 import io.balsa.raft.server.wire.ClusterWire.GroupRecord;
 import io.balsa.raft.server.wire.ClusterWire.GroupTag;
@@ -101,8 +102,13 @@ final class Archives {
     }
   }
 
+  /** Returns the id of the history that a restore to this moment would continue. */
+  String history(String name, long timeMillis) {
+    return read(name, reader(name, timeMillis)::head).timeline().history();
+  }
+
   /** Returns the timeline that contains this moment. */
-  TimelineReader reader(String name, long timeMillis) {
+  private TimelineReader reader(String name, long timeMillis) {
     Archive archive =
         of(name)
             .orElseThrow(
@@ -122,6 +128,11 @@ final class Archives {
     long millis = group.getRestoreMillis();
     TimelineReader reader = reader(group.getName(), millis);
     Timeline parent = read(group.getName(), reader::head).timeline();
+    if (!parent.history().equals(group.getRestoreHistory())) {
+      throw new InvalidConfigException(
+          server.name()
+              + " has another archive than the host that accepted the request. Give all hosts the same one");
+    }
     LogPoint moment = millis == Long.MAX_VALUE ? LogPoint.LATEST : LogPoint.ofTime(millis);
     GroupTag tag =
         GroupTag.newBuilder().setTimeline(parent.id()).setHistory(parent.history()).build();

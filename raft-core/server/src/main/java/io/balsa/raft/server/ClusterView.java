@@ -35,6 +35,9 @@ record ClusterView(
     Map<String, String> endpoints,
     SortedMap<String, String> problems,
     SortedSet<String> foreign) {
+  /** Terms that are further apart come from different recoveries (decision 75). */
+  private static final long ELECTIONS_MAX = 100_000_000;
+
   /** A host's report about one replica. */
   record Copy(HostReport source, ReplicaReport report) {
     String host() {
@@ -50,6 +53,12 @@ record ClusterView(
 
     String timeline() {
       return GroupTags.of(membership()).getTimeline();
+    }
+
+    /** Returns whether this replica was emptied, but still has a term that the other's recovery never reaches. */
+    boolean hasKeptTermBeyond(Copy other) {
+      return report.getLastIndex() == 0
+          && report.getTerm() - other.report.getTerm() > ELECTIONS_MAX;
     }
 
     boolean hasData() {
@@ -99,7 +108,8 @@ record ClusterView(
                         .allMatch(
                             other ->
                                 other.report().getEpoch() >= copy.report().getEpoch()
-                                    && !other.timeline().equals(copy.timeline())))
+                                    && !other.timeline().equals(copy.timeline())
+                                    && !copy.hasKeptTermBeyond(other)))
         .toList();
   }
 
@@ -263,6 +273,22 @@ record ClusterView(
         + ", and start them with empty directories";
   }
 
+  /** Names the places that a lost or abandoned recovery still binds: by a fence, which a restart ends, or by a term, which never falls. */
+  private void addLostRecoveries(GroupRecord group, Copy leader, List<String> pending) {
+    for (Copy copy : copies(group.getId())) {
+      ReplicaReport report = copy.report();
+      if (copy.hasKeptTermBeyond(leader)) {
+        pending.add(
+            "%s has followed another recovery of %s. Start it with an empty directory"
+                .formatted(copy.host(), group.getName()));
+      } else if (report.getRemoved() && report.getReady() && copy.isVoterIn(leader.membership())) {
+        pending.add(
+            "%s was fenced by a lost recovery of %s. Restart it"
+                .formatted(copy.host(), group.getName()));
+      }
+    }
+  }
+
   private ClusterStatus.Group status(Metadata metadata, GroupRecord group, List<String> pending) {
     List<Copy> copies = copies(group.getId());
     List<String> ready =
@@ -288,6 +314,7 @@ record ClusterView(
             host ->
                 pending.add(
                     "%s leads %s, but isn't a host. Add it".formatted(host, group.getName())));
+    leader.ifPresent(current -> addLostRecoveries(group, current, pending));
     if (isDeleted && group.getHoldersCount() > 0) {
       pending.add(group.getHoldersList() + " haven't stopped the deleted group " + group.getName());
     } else if (!isDeleted && leader.isEmpty()) {

@@ -31,6 +31,15 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
     if (!isCommitted() || isAhead() || !countsAsHistory()) {
       return Optional.empty();
     }
+    Set<NodeId> replaced = new TreeSet<>(now.members());
+    replaced.removeIf(member -> !hasChangedItsKind(member));
+    if (!replaced.isEmpty()) {
+      return Optional.of(
+          changeTo(
+              without(now.voters(), replaced),
+              without(now.learners(), replaced),
+              without(now.promotable(), replaced)));
+    }
     SortedSet<NodeId> places = ids(group.getPlacesList());
     SortedSet<NodeId> voters =
         isPrepared() && now.voters().containsAll(places) && isMajorityUpToDate(places)
@@ -47,6 +56,14 @@ record GroupMove(Metadata metadata, GroupRecord group, NodeStatus leader) {
             && promotable.equals(now.promotable())
         ? Optional.empty()
         : Optional.of(changeTo(voters, learners, promotable));
+  }
+
+  /** While a group is deleted, a host can leave, and return as a witness or with data. Its former member must go first. */
+  private boolean hasChangedItsKind(NodeId member) {
+    HostRecord host = metadata.host(member.value());
+    return group.getId() != Metadata.GROUP
+        && host.hasWitness()
+        && host.getWitness() != leader.membership().isWitness(member);
   }
 
   private MembershipChange changeTo(

@@ -150,6 +150,19 @@ public final class RaftAdmin {
     execute(AdminRequest.newBuilder().setUndeleteGroup(last.getId()));
   }
 
+  /** Like {@link #undeleteGroup(String)}, for the first group with this name that was deleted at or after this moment. */
+  public void undeleteGroup(String name, Instant moment) {
+    GroupRecord first =
+        known(name).stream()
+            .filter(group -> !Instant.ofEpochMilli(group.getDeletedMillis()).isBefore(moment))
+            .min(Comparator.comparing(GroupRecord::getDeletedMillis))
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        name + " wasn't deleted since then. Nothing was changed"));
+    execute(AdminRequest.newBuilder().setUndeleteGroup(first.getId()));
+  }
+
   private List<GroupRecord> known(String name) {
     List<GroupRecord> groups = current().named(name).toList();
     if (groups.isEmpty()) {
@@ -200,7 +213,7 @@ public final class RaftAdmin {
     Stream<String> unreported =
         metadata.hosts().values().stream()
             .filter(host -> !recovery.lost().contains(host.getName()) && host.getEpoch() < epoch)
-            .map(host -> host.getName() + " hasn't reported its groups yet");
+            .map(host -> host.getName() + " hasn't reported its groups yet (see the status)");
     Stream<String> groups =
         metadata.live().stream()
             .filter(group -> group.getId() != Metadata.GROUP)

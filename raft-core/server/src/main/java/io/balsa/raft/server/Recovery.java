@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides from the hosts' reports how to recover the groups that have lost their majority. A silent host counts as lost only if
@@ -68,10 +69,18 @@ record Recovery(ClusterView view, Set<String> lost) {
             .filter(copy -> copy.isVoterIn(members))
             .map(Copy::host)
             .collect(Collectors.toSet());
-    List<String> unexcused =
+    // A replica that can't run may be a voter that the survivor doesn't know of.
+    Stream<String> failed =
+        view.copies(survivor.report().getGroup()).stream()
+            .filter(copy -> !copy.report().getFailure().isEmpty())
+            .map(Copy::host);
+    Stream<String> listed =
         members.members().stream()
             .filter(id -> members.isVoter(id) || !view.reports().containsKey(id.value()))
-            .map(NodeId::value)
+            .map(NodeId::value);
+    List<String> unexcused =
+        Stream.concat(listed, failed)
+            .distinct()
             .filter(host -> !withData.contains(host) && !lost.contains(host))
             .toList();
     if (!unexcused.isEmpty()) {

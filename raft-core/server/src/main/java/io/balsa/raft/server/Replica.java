@@ -80,6 +80,7 @@ record Replica(
               .setReady(isReady)
               .setLeader(status.leader().map(NodeId::value).orElse(""))
               .setEpoch(epoch())
+              .setTerm(status.term())
               .setLastTerm(status.lastTerm())
               .setLastIndex(status.lastIndex())
               .setMembership(Protobuf.wrap(status.membership().encode()))

@@ -20,7 +20,9 @@ final class Repair {
   private static final Pattern FOREIGN =
       Pattern.compile("belongs to cluster .* stop all of \\[([^]]*)]");
   private static final Pattern TO_EMPTY =
-      Pattern.compile(" and \\[([^]]*)] follow different recoveries");
+      Pattern.compile(
+          " and \\[([^]]*)] follow different recoveries|(n\\d) has followed another recovery");
+  private static final Pattern FENCED = Pattern.compile("(n\\d) was fenced");
   private static final Pattern LACKS_SEEDS = Pattern.compile("(?m)^(n\\d) .*seeds must name");
   private static final Pattern STOPPED = Pattern.compile("on (n\\d) has stopped");
   private static final Pattern UNRESTORABLE =
@@ -121,6 +123,7 @@ final class Repair {
     if (advice.contains("lower the number of replicas")) {
       operator.attempt("replicas 1", admin -> admin.setReplicas(1));
     }
+    matches(FENCED, advice).forEach(name -> site.host(name).stop(0));
     matches(STOPPED, advice).map(site::host).forEach(this::upgrade);
     matches(UNRESTORABLE, advice).forEach(name -> site.groups.delete(operator, name));
     matches(MISSING, advice)

@@ -8,11 +8,12 @@ import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Hosts that crash or are removed while they have replicas of a deleted group. */
+/** The cluster changes while a group is deleted. */
 final class DeletedGroupsTest {
   private final World world = new World(1);
   private final Servers servers = new Servers(world);
@@ -74,6 +75,40 @@ final class DeletedGroupsTest {
     servers.start("n1");
 
     assertThat(files.list(deleted)).isEmpty();
+  }
+
+  @Test
+  void undeletedGroupReplacesAMemberThatHasBecomeAWitness() {
+    servers.install();
+    servers.admin().deleteGroup("a");
+    servers.admin().setReplicas(2);
+    servers.admin().removeHost("n3");
+    servers.awaitReady();
+    servers.settings = (host, builder) -> builder.witness();
+    servers.wipe("n3");
+    servers.admin().addHost("n3", "n3");
+    servers.admin().setReplicas(3);
+    servers.awaitReady();
+
+    servers.admin().undeleteGroup("a");
+
+    servers.awaitReady();
+    assertThat(servers.add("a", 1)).isEqualTo(1001);
+  }
+
+  @Test
+  void groupIsUndeletedAfterAnotherHasHadItsName() {
+    servers.install();
+    Instant before = Instant.ofEpochMilli(servers.client().runtime().currentTimeMillis());
+    servers.admin().deleteGroup("a");
+    servers.admin().createGroup("a");
+    assertThatThrownBy(() -> servers.admin().undeleteGroup("a"))
+        .hasMessageContaining("Delete it first");
+
+    servers.admin().deleteGroup("a");
+    servers.admin().undeleteGroup("a", before);
+
+    assertThat(servers.add("a", 1)).isEqualTo(1001);
   }
 
   private void removeHostOfDeletedGroup() {

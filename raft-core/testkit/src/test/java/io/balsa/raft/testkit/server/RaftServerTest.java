@@ -362,22 +362,6 @@ final class RaftServerTest {
   }
 
   @Test
-  void fencedMajorityIsRecoveredAfterTheSurvivorHasLostItsDisk() {
-    servers.install();
-    world.sleep(World.SECOND);
-    servers.crash("n2", "n3");
-    servers.admin().recover(List.of("n2", "n3"));
-    Stream.of("n2", "n3").forEach(servers::start);
-    world.sleep(10 * World.SECOND);
-    servers.wipe("n1");
-
-    servers.admin().recover(List.of("n1"));
-
-    servers.awaitReady();
-    assertThat(servers.sums()).isEqualTo(UNCHANGED);
-  }
-
-  @Test
   void recoveryDoesNotOverruleAMajorityThatOnlyTheAdministratorCannotReach() {
     servers.install();
     servers.network.cut(
@@ -446,6 +430,37 @@ final class RaftServerTest {
     client.admin().deleteGroup("a");
     client.admin().restoreGroup("a", Instant.MAX);
     assertThat(world.join(client.group("a").propose(Bytes.ofLong(1))).getLong(0)).isEqualTo(1002);
+  }
+
+  @Test
+  void hostWithTheArchiveOfAnotherClusterDoesNotRestoreFromIt() {
+    Map<String, Archive> archives = new HashMap<>();
+    Function<String, Function<String, Archive>> archiveAt =
+        place ->
+            name ->
+                archives.computeIfAbsent(
+                    place + name, any -> new Archive(new MapStore(), Optional.empty()));
+    servers.seeds = "n4=n4";
+    servers.settings =
+        (host, builder) -> builder.archive(archiveAt.apply("other"), ArchiverConfig.DEFAULT);
+    bootstrapAlone("n4", "a");
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    servers.settings =
+        (host, builder) -> builder.archive(archiveAt.apply("own"), ArchiverConfig.DEFAULT);
+    servers.install();
+    world.sleep(5 * World.SECOND);
+    servers.admin().deleteGroup("b");
+    servers.settings =
+        (host, builder) -> builder.archive(archiveAt.apply("other"), ArchiverConfig.DEFAULT);
+    servers.crash("n2", "n3");
+    Stream.of("n2", "n3").forEach(servers::start);
+    servers.awaitReady();
+
+    servers.admin().restoreGroup("b", Instant.MAX);
+    world.sleep(10 * World.SECOND);
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("has another archive"));
   }
 
   @Test

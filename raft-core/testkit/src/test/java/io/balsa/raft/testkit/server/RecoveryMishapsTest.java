@@ -1,0 +1,117 @@
+package io.balsa.raft.testkit.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.balsa.raft.testkit.world.World;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A second failure before, during or after a recovery. */
+final class RecoveryMishapsTest {
+  private static final List<Long> UNCHANGED = List.of(1000L, 1000L, 1000L, 1000L);
+
+  private final World world = new World(1);
+  private final Servers servers = new Servers(world);
+
+  @AfterEach
+  void closeWorld() {
+    world.close();
+  }
+
+  @Test
+  void fencedMajorityIsRecoveredAfterTheSurvivorHasLostItsDisk() {
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.crash("n2", "n3");
+    servers.admin().recover(List.of("n2", "n3"));
+    Stream.of("n2", "n3").forEach(servers::start);
+    world.sleep(10 * World.SECOND);
+    servers.wipe("n1");
+
+    servers.admin().recover(List.of("n1"));
+
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  @Test
+  void clusterIsNotReadyWhileALostRecoveryFencesAVoter() {
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.crash("n2", "n3");
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.start("n2");
+    world.sleep(10 * World.SECOND);
+    servers.wipe("n1");
+    servers.start("n3");
+    world.sleep(30 * World.SECOND);
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.matches("n2 .*Restart it"));
+
+    servers.crash("n2");
+    servers.start("n2");
+    servers.awaitReady();
+  }
+
+  @Test
+  void statusNamesAHostWhoseTermsComeFromARivalRecovery() {
+    servers.install();
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2");
+    servers.admin().recover(List.of("n1", "n2"));
+    servers.wipe("n2");
+    world.sleep(20 * World.SECOND);
+    servers.crash("n2", "n3");
+    servers.start("n1");
+    servers.admin().recover(List.of("n2", "n3"));
+    servers.wipe("n3");
+    servers.start("n2");
+    assertThatThrownBy(() -> servers.admin().recover(List.of()))
+        .hasMessageContaining("see the status");
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.matches("n2 .*Start it with an empty directory"))
+        .noneMatch(line -> line.contains("call recover again"));
+
+    servers.wipe("n2");
+    servers.awaitReady();
+    assertThat(servers.sums()).isEqualTo(UNCHANGED);
+  }
+
+  /** The stale survivor doesn't know that the failed replica has become a voter. */
+  @Test
+  void recoveryWaitsForAReplicaThatCannotBeOpened() {
+    servers.install();
+    servers.admin().createGroup("e");
+    servers.awaitReady();
+    servers.crash("n1");
+    servers.seeds += ",n4=n4";
+    servers.start("n4");
+    servers.admin().setReplicas(4);
+    servers.admin().addHost("n4", "n4");
+    world.sleep(20 * World.SECOND);
+    servers.add("e", 1);
+    servers.crash("n2", "n3", "n4");
+    servers.start("n1");
+    servers.settings =
+        (host, builder) ->
+            builder.groups(
+                (name, directory) -> {
+                  throw new IllegalStateException("a library is missing");
+                });
+    servers.start("n4");
+
+    assertThatThrownBy(() -> servers.admin().recover(List.of("n2", "n3")))
+        .hasMessageContaining("[n4] show no data of e");
+
+    servers.settings = (host, builder) -> {};
+    servers.crash("n4");
+    servers.start("n4");
+    servers.admin().recover(List.of("n2", "n3"));
+    assertThat(servers.add("e", 0)).isEqualTo(1);
+  }
+}
