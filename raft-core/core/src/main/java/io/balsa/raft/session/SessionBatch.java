@@ -66,8 +66,11 @@ final class SessionBatch<R> {
   }
 
   private void deliver(int position, SessionResult<R> result) {
-    results.put(position, result);
-    SessionResult<R> next = results.remove(delivered);
+    if (position != delivered) {
+      results.put(position, result);
+      return;
+    }
+    SessionResult<R> next = result;
     while (next != null) {
       delivered++;
       receiver.accept(next);
@@ -170,7 +173,10 @@ final class SessionBatch<R> {
   }
 
   private void flush(EntryId through) {
-    List<Entry> entries = collected.stream().map(Collected::entry).toList();
+    List<Entry> entries = new ArrayList<>(collected.size());
+    for (Collected command : collected) {
+      entries.add(command.entry());
+    }
     Collector outcomes = new Collector();
     call(
         () -> stateMachine.applyAll(entries, through, outcomes),

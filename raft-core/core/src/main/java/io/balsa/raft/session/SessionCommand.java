@@ -2,12 +2,8 @@ package io.balsa.raft.session;
 
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.InvalidConfigException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutput;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /** An entry in the log of a {@link SessionStateMachine}: a user's command, or a session operation. */
@@ -68,55 +64,49 @@ sealed interface SessionCommand {
   }
 
   default Bytes encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try {
-      DataOutputStream out = new DataOutputStream(bytes);
-      out.writeInt(MAGIC);
-      out.writeByte(FORMAT_VERSION);
-      write(this, out);
-    } catch (IOException e) {
-      throw new AssertionError("writing to memory can't fail", e);
+    ByteBuffer out;
+    if (this instanceof Open open) {
+      out = begin(OPEN, SessionLimits.BYTES + 2 * Long.BYTES);
+      out.put(open.limits().encode()).putLong(open.nonce()).putLong(open.stamp());
+    } else if (this instanceof Numbered numbered) {
+      out = begin(COMMAND, numbered.header(), Long.BYTES + numbered.command().size());
+      numbered.command().writeTo(out.putLong(numbered.number()));
+    } else if (this instanceof KeepAlive keepAlive) {
+      out = begin(KEEP_ALIVE, keepAlive.header(), 0);
+    } else if (this instanceof Close close) {
+      out = begin(CLOSE, close.header(), 0);
+    } else {
+      Bytes command = ((WithoutSession) this).command();
+      out = begin(WITHOUT_SESSION, command.size());
+      command.writeTo(out);
     }
-    return Bytes.wrap(bytes.toByteArray());
+    return Bytes.wrap(out.array());
   }
 
-  private static void write(SessionCommand command, DataOutputStream out) throws IOException {
-    if (command instanceof Open open) {
-      out.writeByte(OPEN);
-      open.limits().writeTo(out);
-      out.writeLong(open.nonce());
-      out.writeLong(open.stamp());
-    } else if (command instanceof Numbered numbered) {
-      write(COMMAND, numbered.header(), out);
-      out.writeLong(numbered.number());
-      numbered.command().writeTo((DataOutput) out);
-    } else if (command instanceof KeepAlive keepAlive) {
-      write(KEEP_ALIVE, keepAlive.header(), out);
-    } else if (command instanceof Close close) {
-      write(CLOSE, close.header(), out);
-    } else if (command instanceof WithoutSession withoutSession) {
-      out.writeByte(WITHOUT_SESSION);
-      withoutSession.command().writeTo((DataOutput) out);
-    }
+  private static ByteBuffer begin(byte kind, int restBytes) {
+    return ByteBuffer.allocate(Integer.BYTES + 2 + restBytes)
+        .putInt(MAGIC)
+        .put(FORMAT_VERSION)
+        .put(kind);
   }
 
-  private static void write(byte kind, Header header, DataOutputStream out) throws IOException {
-    out.writeByte(kind);
-    out.writeLong(header.session());
-    out.writeLong(header.acknowledged());
-    out.writeLong(header.stamp());
-    out.writeLong(header.nonce());
+  private static ByteBuffer begin(byte kind, Header header, int restBytes) {
+    return begin(kind, 4 * Long.BYTES + restBytes)
+        .putLong(header.session())
+        .putLong(header.acknowledged())
+        .putLong(header.stamp())
+        .putLong(header.nonce());
   }
 
   /** Returns empty if the entry has no magic number. Throws {@link IllegalStateException} if its version is unknown. */
   static Optional<SessionCommand> decode(Bytes bytes) {
     try {
-      DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()));
-      if (in.readInt() != MAGIC) {
+      ByteBuffer in = bytes.asByteBuffer();
+      if (in.getInt() != MAGIC) {
         return Optional.empty();
       }
-      byte version = in.readByte();
-      byte kind = in.readByte();
+      byte version = in.get();
+      byte kind = in.get();
       if (version != FORMAT_VERSION || kind < OPEN || kind > WITHOUT_SESSION) {
         throw new IllegalStateException(
             "a session's command has version "
@@ -126,26 +116,22 @@ sealed interface SessionCommand {
                 + ", which this older version of Balsa can't apply");
       }
       return Optional.of(read(kind, in));
-    } catch (IOException | InvalidConfigException e) {
+    } catch (BufferUnderflowException | InvalidConfigException e) {
       return Optional.empty();
     }
   }
 
-  private static SessionCommand read(byte kind, DataInputStream in) throws IOException {
+  private static SessionCommand read(byte kind, ByteBuffer in) {
     return switch (kind) {
-      case OPEN -> new Open(SessionLimits.readFrom(in), in.readLong(), in.readLong());
-      case COMMAND -> new Numbered(readHeader(in), in.readLong(), rest(in));
+      case OPEN -> new Open(SessionLimits.readFrom(in), in.getLong(), in.getLong());
+      case COMMAND -> new Numbered(readHeader(in), in.getLong(), Bytes.copyOf(in));
       case KEEP_ALIVE -> new KeepAlive(readHeader(in));
       case CLOSE -> new Close(readHeader(in));
-      default -> new WithoutSession(rest(in));
+      default -> new WithoutSession(Bytes.copyOf(in));
     };
   }
 
-  private static Header readHeader(DataInputStream in) throws IOException {
-    return new Header(in.readLong(), in.readLong(), in.readLong(), in.readLong());
-  }
-
-  private static Bytes rest(DataInputStream in) throws IOException {
-    return Bytes.wrap(in.readNBytes(in.available())); // readAllBytes allocates 8 KiB or more
+  private static Header readHeader(ByteBuffer in) {
+    return new Header(in.getLong(), in.getLong(), in.getLong(), in.getLong());
   }
 }

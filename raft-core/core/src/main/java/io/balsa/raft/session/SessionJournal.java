@@ -55,7 +55,7 @@ final class SessionJournal {
         OPENED,
         session,
         out -> {
-          request.limits().writeTo(out);
+          out.write(request.limits().encode());
           out.writeLong(request.nonce());
           out.writeLong(request.stamp());
         });

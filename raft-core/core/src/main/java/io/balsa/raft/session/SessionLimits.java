@@ -2,8 +2,8 @@ package io.balsa.raft.session;
 
 import io.balsa.raft.model.InvalidConfigException;
 import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
@@ -17,6 +17,9 @@ import java.time.Duration;
  *     evicted, but their commands are still recognized as applied
  */
 public record SessionLimits(Duration ttl, int sessionsMax, int commandsMax, int resultBytesMax) {
+  /** The size of the encoded limits. */
+  static final int BYTES = Long.BYTES + 3 * Integer.BYTES;
+
   /** The maximum TTL, which is small enough to prevent arithmetic overflows. */
   private static final Duration TTL_MAX = Duration.ofDays(3650);
 
@@ -56,17 +59,24 @@ public record SessionLimits(Duration ttl, int sessionsMax, int commandsMax, int 
     return ttl.toNanos();
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(ttlNanos());
-    out.writeInt(sessionsMax);
-    out.writeInt(commandsMax);
-    out.writeInt(resultBytesMax);
+  byte[] encode() {
+    return ByteBuffer.allocate(BYTES)
+        .putLong(ttlNanos())
+        .putInt(sessionsMax)
+        .putInt(commandsMax)
+        .putInt(resultBytesMax)
+        .array();
   }
 
   /** Throws {@link InvalidConfigException} if the limits are invalid. */
+  static SessionLimits readFrom(ByteBuffer in) {
+    return new SessionLimits(Duration.ofNanos(in.getLong()), in.getInt(), in.getInt(), in.getInt());
+  }
+
   static SessionLimits readFrom(DataInput in) throws IOException {
-    return new SessionLimits(
-        Duration.ofNanos(in.readLong()), in.readInt(), in.readInt(), in.readInt());
+    byte[] encoded = new byte[BYTES];
+    in.readFully(encoded);
+    return readFrom(ByteBuffer.wrap(encoded));
   }
 
   private static void require(boolean condition, String rule) {

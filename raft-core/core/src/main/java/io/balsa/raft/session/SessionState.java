@@ -75,9 +75,9 @@ final class SessionState {
     lastEntryAt = logTime;
     if (clientAcknowledged > acknowledged) {
       acknowledged = clientAcknowledged;
-      SortedMap<Long, Optional<CommandOutcome>> settled = results.headMap(acknowledged, true);
-      settled.values().forEach(result -> resultBytes -= size(result));
-      settled.clear();
+      while (!results.isEmpty() && results.firstKey() <= acknowledged) {
+        resultBytes -= size(results.pollFirstEntry().getValue());
+      }
     }
   }
 
@@ -117,7 +117,7 @@ final class SessionState {
   void writeTo(DataOutput out) throws IOException {
     out.writeLong(id);
     out.writeLong(nonce);
-    limits.writeTo(out);
+    out.write(limits.encode());
     out.writeLong(lastEntryAt);
     out.writeLong(acknowledged);
     out.writeInt(results.size());
