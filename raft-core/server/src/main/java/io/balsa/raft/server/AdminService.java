@@ -184,7 +184,8 @@ final class AdminService {
               MetadataChange.Builder change =
                   metadata.change().setAdministered(metadata.version() + 1);
               String obstacle = decision.decide(metadata, change);
-              return Metadata.isEmpty(change)
+              // An empty change fences earlier requests, whose outcomes may be unknown.
+              return Metadata.isEmpty(change) && !obstacle.isEmpty()
                   ? CompletableFuture.completedFuture(obstacle)
                   : node.propose(Protobuf.encode(change))
                       .thenApply(

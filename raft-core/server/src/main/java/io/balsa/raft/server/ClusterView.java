@@ -132,6 +132,14 @@ record ClusterView(
               ? "no host of a cluster answers. If this is a new installation, call bootstrap: "
                   + problems
               : "the cluster is starting");
+      copies(Metadata.GROUP).stream()
+          .filter(copy -> copy.report().getLastIndex() == 0)
+          .map(Copy::host)
+          .forEach(
+              host ->
+                  pending.add(
+                      host
+                          + " has no metadata. Unless the cluster is new, its seeds must name a running host with data"));
     }
     Collection<List<String>> sides =
         ready(Metadata.GROUP).stream()
@@ -299,13 +307,14 @@ record ClusterView(
                 copy -> copy.report().getReady() && copy.report().getLeader().equals(copy.host()))
             .findAny();
     boolean isDeleted = group.getState() == State.DELETED;
-    copies.stream()
-        .filter(copy -> !isDeleted && !copy.report().getFailure().isEmpty())
-        .forEach(
-            copy ->
-                pending.add(
-                    "the replica of %s on %s has stopped: %s"
-                        .formatted(group.getName(), copy.host(), copy.report().getFailure())));
+    for (Copy copy : copies) {
+      String replica = "the replica of " + group.getName() + " on " + copy.host();
+      if (!isDeleted && !copy.report().getFailure().isEmpty()) {
+        pending.add(replica + " has stopped: " + copy.report().getFailure());
+      } else if (!copy.report().getStall().isEmpty()) {
+        pending.add(replica + " is stalled: " + copy.report().getStall());
+      }
+    }
     copies.stream()
         .map(copy -> copy.report().getLeader())
         .distinct()

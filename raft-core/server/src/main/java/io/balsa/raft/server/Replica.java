@@ -79,6 +79,7 @@ record Replica(
               .setRemoved(status.participation() == Participation.REMOVED)
               .setReady(isReady)
               .setLeader(status.leader().map(NodeId::value).orElse(""))
+              .setStall(status.stall().map(Object::toString).orElse(""))
               .setEpoch(epoch())
               .setTerm(status.term())
               .setLastTerm(status.lastTerm())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.balsa.raft.file.disk.Disk;
 import io.balsa.raft.server.ClusterStatus;
+import io.balsa.raft.testkit.world.LinkSets;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -107,6 +108,20 @@ final class DeletedGroupsTest {
 
     servers.admin().deleteGroup("a");
     servers.admin().undeleteGroup("a", before);
+
+    assertThat(servers.add("a", 1)).isEqualTo(1001);
+  }
+
+  @Test
+  void deletionThatHasTimedOutDoesNotOvertakeItsUndeletion() {
+    servers.install();
+    servers.stallAgent("n3", 60 * World.SECOND);
+    servers.network.cut(
+        LinkSets.between(List.of("client"), List.of("n1", "n2")), 50 * World.SECOND);
+    assertThatThrownBy(() -> servers.admin().deleteGroup("a")).hasMessageContaining("not finished");
+
+    servers.server("n1").admin().undeleteGroup("a");
+    world.sleep(60 * World.SECOND);
 
     assertThat(servers.add("a", 1)).isEqualTo(1001);
   }

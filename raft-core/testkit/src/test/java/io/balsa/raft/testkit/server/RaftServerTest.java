@@ -158,6 +158,18 @@ final class RaftServerTest {
   }
 
   @Test
+  void onlyVoterWithAFullDiskIsNotReady() {
+    servers.settings = (host, builder) -> builder.replicas(1);
+    servers.install();
+    FIRST.forEach(host -> servers.disk(host).fill(World.FOREVER));
+    var unused = servers.client().group("a").propose(Bytes.wrap(new byte[1 << 20]));
+    world.sleep(10 * World.SECOND);
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.contains("the disk is full"));
+  }
+
+  @Test
   void lostDisksAreRefilledOneAfterTheOther() {
     servers.install();
     for (String host : FIRST) {

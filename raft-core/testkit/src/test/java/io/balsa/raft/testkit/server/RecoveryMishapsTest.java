@@ -82,6 +82,17 @@ final class RecoveryMishapsTest {
     assertThat(servers.sums()).isEqualTo(UNCHANGED);
   }
 
+  @Test
+  void statusAsksForSeedsIfOnlyEmptiedHostsAnswer() {
+    servers.install();
+    servers.wipe("n1", "n2");
+    world.sleep(10 * World.SECOND);
+    servers.crash("n3");
+
+    assertThat(servers.admin().status().pending())
+        .anyMatch(line -> line.matches("n1 .*seeds must name a running host with data"));
+  }
+
   /** The stale survivor doesn't know that the failed replica has become a voter. */
   @Test
   void recoveryWaitsForAReplicaThatCannotBeOpened() {
