@@ -12,7 +12,7 @@
 
   <artifactId>balsa-raft-objects</artifactId>
   <name>Balsa: replicated objects</name>
-  <description>Replicated objects, maps and counters, and tasks that run only on the leader.</description>
+  <description>Replicated objects and maps, and tasks that run only on the leader.</description>
 
   <properties>
     <publishing.skip>false</publishing.skip>

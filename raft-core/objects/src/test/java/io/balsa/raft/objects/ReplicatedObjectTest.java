@@ -117,13 +117,13 @@ final class ReplicatedObjectTest {
   private static final class Bank {
     final ReplicatedObject<Account> account;
     final ReplicatedMap<String, Long> rates;
-    final ReplicatedCounter ids;
+    final ReplicatedObject<Tickets> ids;
     final BlockingQueue<Optional<Long>> rateChanges = new LinkedBlockingQueue<>();
 
     Bank(RaftService service) {
       account = ReplicatedObject.of(service.group("account"), Account.class);
       rates = ReplicatedMap.of(service.group("rates"), String.class, Long.class);
-      ids = ReplicatedCounter.of(service.group("ids"));
+      ids = ReplicatedObject.of(service.group("ids"), Tickets.class);
       rates.addListener(() -> rateChanges.add(rates.get("EUR").join()));
     }
   }
@@ -144,7 +144,7 @@ final class ReplicatedObjectTest {
     builder
         .group("account", ReplicatedObject.hosting(Account.class, AccountState::new))
         .group("rates", ReplicatedMap.hosting(String.class, Long.class))
-        .group("ids", ReplicatedCounter.hosting())
+        .group("ids", ReplicatedObject.hosting(Tickets.class, TicketState::new))
         .group("tickets", ReplicatedObject.hosting(Tickets.class, TicketState::new))
         .onOpen(
             (group, node) -> {
@@ -253,15 +253,11 @@ final class ReplicatedObjectTest {
   }
 
   @Test
-  void counterCountsConcurrentCallsOnce() throws Exception {
-    List<CompletableFuture<Long>> calls =
-        IntStream.range(0, 300).mapToObj(i -> banks.get(i % 3).ids.add(1)).toList();
+  void concurrentCallsTakeEffectOnce() {
+    List<CompletableFuture<Integer>> calls =
+        IntStream.range(0, 300).mapToObj(i -> banks.get(i % 3).ids.async(Tickets::take)).toList();
     assertThat(calls.stream().map(CompletableFuture::join).distinct().count()).isEqualTo(300);
-    assertThat(get(banks.get(0).ids.compareAndSet(300, 0))).isTrue();
-    assertThat(get(banks.get(0).ids.compareAndSet(300, 0))).isFalse();
-    CompletableFuture<Long> notified = new CompletableFuture<>();
-    banks.get(1).ids.addListener(value -> notified.complete(value));
-    assertThat(get(notified)).isNotNegative();
+    assertThat(banks.get(0).ids.sync().next()).isEqualTo(301);
   }
 
   interface Tickets {
