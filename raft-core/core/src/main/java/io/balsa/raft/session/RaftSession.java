@@ -3,13 +3,15 @@ package io.balsa.raft.session;
 import io.balsa.raft.Outcome;
 import io.balsa.raft.RaftNode;
 import io.balsa.raft.model.Bytes;
+import io.balsa.raft.model.NodeStoppedException;
 import io.balsa.raft.model.RejectReason;
+import io.balsa.raft.spi.RaftRuntime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -119,15 +121,14 @@ public final class RaftSession<R> {
    * Opens a session that proposes its commands through the node. Retries until the session is open, the node stops, or
    * the caller completes or cancels the future, also while the group has {@link SessionLimits#sessionsMax} sessions.
    *
-   * <p>The future fails with {@link io.balsa.raft.model.NodeStoppedException} if the node stops, or with
+   * <p>The future fails with {@link NodeStoppedException} if the node stops, or with
    * {@link SessionException} if the node has no {@link SessionStateMachine}.
    */
   public static <R> CompletableFuture<RaftSession<R>> open(
       RaftNode<SessionResult<R>> node, SessionLimits limits) {
-    NodeTimer timer = new NodeTimer(node);
-    CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timer);
-    timer.onStopBefore(opening, opening::completeExceptionally);
-    var unused = opening.thenAccept(session -> timer.onStopBefore(session.ended, session::endAll));
+    CompletableFuture<RaftSession<R>> opening = open(node::propose, limits, timerOf(node));
+    onStopBefore(node, opening, opening::completeExceptionally);
+    var unused = opening.thenAccept(session -> onStopBefore(node, session.ended, session::endAll));
     return opening;
   }
 
@@ -145,6 +146,27 @@ public final class RaftSession<R> {
     return SessionOpener.open(proposer, limits, timer);
   }
 
+  /** Returns a timer that may end with the node, so a session must end then, too. */
+  static Timer timerOf(RaftNode<?> node) {
+    return Timer.on(node.runtime(), node.runtime().lane("balsa-session"));
+  }
+
+  /** Passes the reason to the handler if the node stops before the future has completed. */
+  private static void onStopBefore(
+      RaftNode<?> node, CompletableFuture<?> end, Consumer<Throwable> handler) {
+    var unused =
+        CompletableFuture.anyOf(end, node.stopped())
+            .whenComplete(
+                (done, failure) -> {
+                  if (!end.isDone()) {
+                    handler.accept(
+                        failure != null
+                            ? failure
+                            : new NodeStoppedException("the node was closed"));
+                  }
+                });
+  }
+
   /** Returns the id of the session, which is the index of the entry that opened it. */
   public long id() {
     return id;
@@ -155,7 +177,7 @@ public final class RaftSession<R> {
    * taken effect exactly once.
    *
    * <p>The future fails with {@link SessionException}, which tells whether the command may have taken effect, or with
-   * {@link io.balsa.raft.model.NodeStoppedException}, after which the outcome is unknown. If you cancel the future or
+   * {@link NodeStoppedException}, after which the outcome is unknown. If you cancel the future or
    * complete it in another way, for example with {@link CompletableFuture#orTimeout}, the session stops its retries, but
    * the command may still take effect.
    *
@@ -477,22 +499,25 @@ public final class RaftSession<R> {
 
   /** The clock and scheduler of a session. Thread-safe. */
   public interface Timer {
-    /** A timer that uses the system clock. Tasks run on a shared thread of the JDK, so they must not block. */
-    Timer SYSTEM =
-        new Timer() {
-          @Override
-          public long nanoTime() {
-            return System.nanoTime();
-          }
+    /** Returns a timer that takes its time and secrets from a runtime, and runs its tasks on a lane of this runtime. */
+    static Timer on(RaftRuntime runtime, RaftRuntime.Lane lane) {
+      return new Timer() {
+        @Override
+        public long nanoTime() {
+          return runtime.nanoTime();
+        }
 
-          @Override
-          public void after(long nanos, Runnable task) {
-            var unused =
-                new CompletableFuture<Void>()
-                    .completeOnTimeout(null, nanos, TimeUnit.NANOSECONDS)
-                    .thenRun(task);
-          }
-        };
+        @Override
+        public void after(long nanos, Runnable task) {
+          lane.schedule(Duration.ofNanos(nanos), task);
+        }
+
+        @Override
+        public long secret() {
+          return runtime.secureRandom().nextLong();
+        }
+      };
+    }
 
     /** Returns monotonic nanoseconds, like {@link System#nanoTime}. */
     long nanoTime();

@@ -28,7 +28,7 @@ public final class SessionGateway<R> {
     this.isReserved = isReserved;
     this.node = node;
     this.limits = limits;
-    this.time = new EstimatedLogTime(new NodeTimer(node));
+    this.time = new EstimatedLogTime(RaftSession.timerOf(node));
   }
 
   /** Like {@link RaftNode#propose}, for an encoded command of a client. */

@@ -65,7 +65,7 @@ public final class RaftClient implements RaftService {
     this.closeRuntime = closeRuntime;
     lane = runtime.lane("balsa-client");
     calls = new Calls(lane);
-    timer = new LaneTimer(runtime, lane);
+    timer = RaftSession.Timer.on(runtime, lane);
     hosts = new Hosts(dialer, runtime, seeds, local);
     locks = new ReplicatedLocks(group(ReplicatedLocks.GROUP));
     lane.execute(this::discover);
@@ -167,24 +167,6 @@ public final class RaftClient implements RaftService {
           runtime.await(event, Duration.ofNanos(Math.max(0, deadline - runtime.nanoTime())));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private record LaneTimer(RaftRuntime runtime, RaftRuntime.Lane lane)
-      implements RaftSession.Timer {
-    @Override
-    public long nanoTime() {
-      return runtime.nanoTime();
-    }
-
-    @Override
-    public void after(long nanos, Runnable task) {
-      lane.schedule(Duration.ofNanos(nanos), task);
-    }
-
-    @Override
-    public long secret() {
-      return runtime.secureRandom().nextLong();
     }
   }
 

@@ -52,7 +52,7 @@ final class MisuseTest {
         RaftSession.open(
             this::sendAndForget,
             SessionLimits.DEFAULT.withTtl(ofDays(3650)),
-            RaftSession.Timer.SYSTEM);
+            RaftSession.Timer.on(runtime, runtime.lane("session")));
     runtime.advance(ofSeconds(1));
     runtime.join(group.openSession());
     runtime.advance(ofSeconds(80));
