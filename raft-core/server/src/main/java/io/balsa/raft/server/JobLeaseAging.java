@@ -73,8 +73,7 @@ final class JobLeaseAging {
     // Any command starts the barrier of a new epoch, which shouldn't wait for the first job.
     boolean isNewEpoch = new EntryId(status.term(), 0).epoch() != machine.epoch();
     if (status.isLeader() && (isNewEpoch || report.getAgesCount() > 0) && command.isDone()) {
-      command =
-          node.propose(SessionStateMachine.withoutSession(LockMachine.encode(report.build())));
+      command = node.propose(SessionStateMachine.withoutSession(Protobuf.encode(report)));
       if (isCheckpoint) { // sooner at first, in case the replicas keep restarting
         checkpointUptime = uptime + Math.min(uptime, CHECKPOINT_NANOS);
       }

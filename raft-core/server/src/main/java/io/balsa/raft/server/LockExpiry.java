@@ -73,7 +73,7 @@ final class LockExpiry {
     // Any command starts the barrier of a new epoch, which shouldn't wait for the first request.
     boolean isNewEpoch = new EntryId(status.term(), 0).epoch() != machine.epoch();
     if (status.isLeader() && (isNewEpoch || expired.getLeasesCount() > 0) && command.isDone()) {
-      Bytes expire = LockMachine.encode(LocksWire.Command.newBuilder().setExpire(expired).build());
+      Bytes expire = Protobuf.encode(LocksWire.Command.newBuilder().setExpire(expired));
       command = node.propose(SessionStateMachine.withoutSession(expire));
     }
   }

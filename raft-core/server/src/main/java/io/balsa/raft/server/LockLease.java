@@ -150,7 +150,7 @@ final class LockLease {
     renewal.cancel();
     announcedToken = 0;
     Update update = nextUpdate();
-    Bytes command = LockMachine.encode(LocksWire.Command.newBuilder().setUpdate(update).build());
+    Bytes command = Protobuf.encode(LocksWire.Command.newBuilder().setUpdate(update));
     long sentAt = clock.nanoTime();
     var unused =
         group

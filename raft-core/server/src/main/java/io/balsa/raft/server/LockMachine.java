@@ -97,7 +97,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     }
     table.lastToken = Math.max(table.lastToken, micros);
     if (command.hasUpdate()) {
-      return encode(update(command.getUpdate(), entry.index()));
+      return Protobuf.encode(update(command.getUpdate(), entry.index()));
     }
     command.getExpire().getLeasesList().forEach(this::expire);
     return Bytes.EMPTY;
@@ -137,13 +137,13 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     epoch = entry.id().epoch();
   }
 
-  private UpdateResult update(Update update, long index) {
+  private UpdateResult.Builder update(Update update, long index) {
     Owner known = table.find(update.getLease());
     long openedAt = known == null ? index : known.lease.getOpenedAt();
     boolean hasEnded =
         update.getOpenedAt() != 0 && (known == null || update.getOpenedAt() != openedAt);
     if (hasEnded || (known != null && update.getSequence() <= known.lease.getSequence())) {
-      return UpdateResult.getDefaultInstance();
+      return UpdateResult.newBuilder();
     }
     Lease.Builder lease =
         Lease.newBuilder()
@@ -166,7 +166,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     while (grants.hasNext() && result.getGrantsCount() < GRANTS_PER_RESULT_MAX) {
       result.addGrants(grants.next());
     }
-    return result.setHasMoreGrants(grants.hasNext()).build();
+    return result.setHasMoreGrants(grants.hasNext());
   }
 
   private void expire(Lease lease) {
@@ -185,7 +185,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
     }
     Leader.Builder leader = Leader.newBuilder();
     table.leader(query.getElection()).ifPresent(leader::setCandidate);
-    return encode(leader.build());
+    return Protobuf.encode(leader);
   }
 
   @Override
@@ -194,7 +194,7 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
   }
 
   static Bytes grantsQuery(long lease) {
-    return encode(LocksWire.Query.newBuilder().setLease(lease).build());
+    return Protobuf.encode(LocksWire.Query.newBuilder().setLease(lease));
   }
 
   @Override
@@ -271,10 +271,6 @@ final class LockMachine implements StateMachine.Timed<Bytes>, RaftServer.Selecti
                 ticket.getRequest().getName()
                     + (ticket.getToken() == 0 ? " awaited" : " held with " + ticket.getToken()))
         .collect(Collectors.joining(", "));
-  }
-
-  static Bytes encode(MessageLite message) {
-    return Bytes.wrap(message.toByteArray());
   }
 
   static <M> M decode(Parser<M> parser, Bytes bytes) {

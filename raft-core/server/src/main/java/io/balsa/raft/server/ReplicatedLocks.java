@@ -124,10 +124,10 @@ public final class ReplicatedLocks {
 
   /** Returns the candidate that has won an election. Linearizable, but a crashed leader remains until its lease expires. */
   public CompletableFuture<Optional<String>> leader(String name) {
-    var query = LocksWire.Query.newBuilder().setElection(name).build();
+    var query = LocksWire.Query.newBuilder().setElection(name);
     return client
         .group
-        .query(ReadMode.LINEARIZABLE, LockMachine.encode(query))
+        .query(ReadMode.LINEARIZABLE, Protobuf.encode(query))
         .thenApply(
             answer ->
                 Optional.of(LockMachine.decode(Leader.parser(), answer))

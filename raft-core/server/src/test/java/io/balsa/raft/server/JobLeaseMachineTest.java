@@ -26,7 +26,7 @@ final class JobLeaseMachineTest {
   private String job = "job";
 
   private boolean apply(JobCommand.Builder command) {
-    Entry entry = Entry.command(new EntryId(term, 1), LockMachine.encode(command.build()));
+    Entry entry = Entry.command(new EntryId(term, 1), Protobuf.encode(command));
     return machine.apply(entry.withTime(timeMillis)).equals(JobLeaseMachine.GRANTED);
   }
 

@@ -35,7 +35,7 @@ final class LockMachineTest {
   private long timeMillis = 1_900_000_000_000L;
 
   private Bytes apply(LocksWire.Command.Builder command) {
-    Bytes encoded = LockMachine.encode(command.build());
+    Bytes encoded = Protobuf.encode(command);
     return machine.apply(Entry.command(new EntryId(term, ++index), encoded).withTime(timeMillis));
   }
 
