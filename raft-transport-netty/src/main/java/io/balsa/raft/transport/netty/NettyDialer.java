@@ -4,7 +4,9 @@ import io.balsa.raft.model.Bytes;
 import io.balsa.raft.spi.Transport.ClientHandler;
 import io.balsa.raft.spi.Transport.Dialer;
 import io.balsa.raft.transport.netty.tls.TlsContexts;
+import io.balsa.raft.transport.netty.wire.FrameDecoder;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
@@ -20,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Connects a client to hosts with a {@link NettyTransport}. Uses one I/O thread, and one connection per host. Thread-safe. */
 final class NettyDialer implements Dialer {
@@ -88,36 +92,45 @@ final class NettyDialer implements Dialer {
             .ended()
             .thenRun(() -> after(RECONNECT_MILLIS, () -> connections.remove(endpoint)));
     Address address = addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
-    lookup
-        .lookUp(address.socket(), loop)
-        .addListener(
-            (Future<SocketAddress> found) -> {
-              if (!found.isSuccess()) {
-                connection.end(ConnectionFailure.describe(found.cause()));
-              } else if (!connection.ended().isDone()) {
-                connect(
-                    connection, found.getNow(), Encryption.ofOutbound(tls, address.serverName()));
-              }
-            });
+    connect(
+        address,
+        frames -> connection,
+        connection.ended(),
+        cause -> connection.end(ConnectionFailure.describe(cause)));
     return connection;
   }
 
-  private void connect(DialedConnection connection, SocketAddress address, Encryption encryption) {
-    ChannelFuture attempt =
-        sockets
-            .connecting(loop, address)
-            .handler(ConnectionPipeline.endingWith(encryption, frames -> connection))
-            .connect();
-    var unused = connection.ended().thenRun(() -> ConnectionPipeline.close(attempt.channel()));
-    attempt.addListener(
-        connected -> {
-          if (!connected.isSuccess()) {
-            connection.end(ConnectionFailure.describe(connected.cause()));
+  /** Resolves the address and opens a connection, which is closed when {@code end} completes normally, or with the dialer. */
+  void connect(
+      Address address,
+      Function<FrameDecoder, ChannelHandler> handler,
+      CompletableFuture<?> end,
+      Consumer<Throwable> onFailure) {
+    Future<SocketAddress> found = lookup.lookUp(address.socket(), loop);
+    found.addListener(
+        resolved -> {
+          if (!found.isSuccess()) {
+            onFailure.accept(found.cause());
+          } else if (!end.isDone()) {
+            Encryption encryption = Encryption.ofOutbound(tls, address.serverName());
+            ChannelFuture attempt =
+                sockets
+                    .connecting(loop, found.getNow())
+                    .handler(ConnectionPipeline.endingWith(encryption, handler))
+                    .connect();
+            var unused = end.thenRun(() -> ConnectionPipeline.close(attempt.channel()));
+            attempt.addListener(
+                connected -> {
+                  if (!connected.isSuccess()) {
+                    onFailure.accept(connected.cause());
+                  }
+                });
           }
         });
   }
 
-  private void after(long millis, Runnable task) {
+  /** Runs a task on the event loop after a delay, unless the dialer is closed first. */
+  void after(long millis, Runnable task) {
     var unused = loop.schedule(task, millis, TimeUnit.MILLISECONDS);
   }
 

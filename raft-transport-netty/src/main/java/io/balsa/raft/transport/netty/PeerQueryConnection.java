@@ -8,25 +8,16 @@ import io.balsa.raft.transport.netty.wire.FrameDecoder;
 import io.balsa.raft.transport.netty.wire.FrameLayout;
 import io.balsa.raft.transport.netty.wire.FrameType;
 import io.balsa.raft.transport.netty.wire.WireFormatException;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoop;
-import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
-/** A TCP connection for a single query. Each query has its own event loop, which is shut down when the query ends. */
+/** A TCP connection for a single query. Each query has its own dialer, which is closed when the query ends. */
 final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
   private final Bytes question;
   private final CompletableFuture<Bytes> answer;
@@ -42,47 +33,15 @@ final class PeerQueryConnection extends ChannelInboundHandlerAdapter {
   static CompletableFuture<Bytes> ask(
       Address host, Bytes question, Duration timeout, Optional<TlsContexts> tls) {
     CompletableFuture<Bytes> answer = new CompletableFuture<>();
-    SocketTypes sockets = SocketTypes.best();
-    EventLoopGroup loops = sockets.eventLoops(1, new DefaultThreadFactory("balsa-question", true));
-    AddressLookup addresses = new AddressLookup("balsa-lookup-question", InetAddress::getByName);
-    EventLoop loop = loops.next();
-    var deadline =
-        loop.schedule(
-            () ->
-                answer.completeExceptionally(
-                    new IOException("no answer within " + timeout.toMillis() + " ms")),
-            timeout.toNanos(),
-            TimeUnit.NANOSECONDS);
-    addresses
-        .lookUp(host.socket(), loop)
-        .addListener(
-            (Future<SocketAddress> found) -> {
-              if (!found.isSuccess()) {
-                answer.completeExceptionally(found.cause());
-                return;
-              }
-              ChannelFuture attempt =
-                  sockets
-                      .connecting(loop, found.getNow())
-                      .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout.toMillis())
-                      .handler(
-                          ConnectionPipeline.endingWith(
-                              Encryption.ofOutbound(tls, host.serverName()),
-                              frames -> new PeerQueryConnection(question, answer, frames)))
-                      .connect();
-              attempt.addListener(
-                  connected -> {
-                    if (!connected.isSuccess()) {
-                      answer.completeExceptionally(connected.cause());
-                    }
-                  });
-            });
-    return answer.whenComplete(
-        (done, failure) -> {
-          deadline.cancel(false);
-          addresses.close();
-          var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        });
+    NettyDialer dialer = new NettyDialer(0, tls);
+    String late = "no answer within " + timeout.toMillis() + " ms";
+    dialer.after(timeout.toMillis(), () -> answer.completeExceptionally(new IOException(late)));
+    dialer.connect(
+        host,
+        frames -> new PeerQueryConnection(question, answer, frames),
+        answer,
+        answer::completeExceptionally);
+    return answer.whenComplete((done, failure) -> dialer.close());
   }
 
   @Override
