@@ -25,50 +25,28 @@ public final class PayloadBytes {
     } catch (IOException e) {
       throw new AssertionError("reading from memory failed", e);
     }
-    return reveal.revealed;
+    return reveal.revealed.size() == wire.size() ? reveal.revealed : Bytes.wrap(wire.toByteArray());
   }
 
-  /**
-   * Captures the array behind a {@link ByteString}, which has no accessor for it. A fragmented byte string arrives in
-   * several calls, and its parts are joined. Byte strings that were parsed from a frame are never fragmented.
-   */
+  /** Captures the array behind a {@link ByteString}, which has no accessor for it. Ignores all other representations. */
   private static final class Reveal extends ByteOutput {
     private Bytes revealed = Bytes.EMPTY;
 
     @Override
-    public void write(byte value) {
-      append(Bytes.wrap(new byte[] {value}));
-    }
-
-    @Override
-    public void write(byte[] value, int offset, int length) {
-      append(Bytes.copyOf(ByteBuffer.wrap(value, offset, length)));
-    }
-
-    @Override
     public void writeLazy(byte[] value, int offset, int length) {
-      append(Bytes.wrap(value, offset, length));
+      revealed = Bytes.wrap(value, offset, length);
     }
 
     @Override
-    public void write(ByteBuffer value) {
-      append(Bytes.copyOf(value));
-    }
+    public void writeLazy(ByteBuffer value) {}
 
     @Override
-    public void writeLazy(ByteBuffer value) {
-      append(Bytes.copyOf(value));
-    }
+    public void write(byte value) {}
 
-    private void append(Bytes more) {
-      if (revealed.isEmpty()) {
-        revealed = more;
-        return;
-      }
-      byte[] joined = new byte[revealed.size() + more.size()];
-      revealed.copyTo(joined, 0);
-      more.copyTo(joined, revealed.size());
-      revealed = Bytes.wrap(joined);
-    }
+    @Override
+    public void write(byte[] value, int offset, int length) {}
+
+    @Override
+    public void write(ByteBuffer value) {}
   }
 }
