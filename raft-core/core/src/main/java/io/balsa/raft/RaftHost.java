@@ -134,11 +134,6 @@ public final class RaftHost implements AutoCloseable {
     return new RaftWitness(openGroup(group, new WitnessState(), initial));
   }
 
-  /** Returns the groups of which this host stores a replica, open or not. Doesn't block. */
-  public SortedSet<GroupId> groups() {
-    return driver.storedGroups().existing();
-  }
-
   /** Returns the groups whose replicas were {@linkplain #deleteGroup deleted}, and haven't returned. Doesn't block. */
   public SortedSet<GroupId> deletedGroups() {
     return driver.storedGroups().deleted();

@@ -22,7 +22,6 @@ import io.balsa.raft.spi.StateMachine;
 import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -387,14 +386,6 @@ public final class RaftNode<R> implements AutoCloseable {
   /** Returns the node's latest status, which may be slightly out of date. */
   public NodeStatus status() {
     return statusOf(driver.status());
-  }
-
-  /**
-   * Returns the address at which this node reaches a member, in the format of the transport; empty if the transport
-   * doesn't know it. A {@link Membership} contains only the addresses that were set by a membership change.
-   */
-  public Optional<String> endpoint(NodeId member) {
-    return driver.transport().endpoint(member);
   }
 
   /**

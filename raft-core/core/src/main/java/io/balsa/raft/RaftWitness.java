@@ -29,11 +29,6 @@ public final class RaftWitness implements AutoCloseable {
     node.addListener(listener);
   }
 
-  /** See {@link RaftNode#removeListener}. */
-  public void removeListener(Consumer<NodeStatus> listener) {
-    node.removeListener(listener);
-  }
-
   /** See {@link RaftNode#onFailure}. */
   public void onFailure(Consumer<NodeStoppedException> handler) {
     node.onFailure(handler);

@@ -83,12 +83,6 @@ public final class Archiver implements AutoCloseable {
     this.listener = status -> lane.execute(this::supervise);
   }
 
-  /** Starts an archiver with the default settings. */
-  public static Archiver start(RaftNode<?> node, Archive archive, Timeline timeline) {
-    return start(
-        node, archive, ArchiverConfig.DEFAULT, () -> Optional.of(timeline), () -> Bytes.EMPTY);
-  }
-
   /**
    * Starts an archiver, which ends with the node at the latest.
    *

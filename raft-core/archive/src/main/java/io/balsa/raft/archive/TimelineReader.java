@@ -189,21 +189,9 @@ public final class TimelineReader {
    *
    * @param machine a new state machine of the archived node's kind, with the same wrappers such as sessions
    * @param newTimeline the id of the {@linkplain Timeline#branch timeline} in which the new group will be archived
+   * @param members computes the new members from the index of the last restored entry
    * @throws IOException also if the archive already contains the new timeline. Nothing is then written
    */
-  public LogPoint restoreNode(
-      StateMachine<?> machine,
-      LogPoint limit,
-      String newTimeline,
-      LogStore log,
-      SnapshotStore snapshots,
-      GroupId group,
-      Membership members)
-      throws IOException {
-    return restoreNode(machine, limit, newTimeline, log, snapshots, group, index -> members);
-  }
-
-  /** Like the other {@code restoreNode}, for members whose data depends on the index of the last restored entry. */
   public LogPoint restoreNode(
       StateMachine<?> machine,
       LogPoint limit,

@@ -20,7 +20,6 @@ import io.balsa.raft.protocol.CoreStatus;
 import io.balsa.raft.protocol.Input;
 import io.balsa.raft.spi.RaftRuntime;
 import io.balsa.raft.spi.Snapshot;
-import io.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
@@ -275,10 +274,6 @@ public final class GroupDriver<R> {
 
   public HostAdmission admission() {
     return driver.admission();
-  }
-
-  public Transport transport() {
-    return host().peerSender().transport();
   }
 
   public List<Snapshot.Transfer> snapshotTransfers() {

@@ -50,10 +50,6 @@ final class PeerSender {
     transport.checkEndpoint(endpoint);
   }
 
-  Transport transport() {
-    return transport;
-  }
-
   void retainPeer(NodeId peer) {
     if (open) {
       transport.retainPeer(peer);

@@ -53,17 +53,9 @@ public final class StoredGroups {
     host.snapshotStore().deletePartial(group);
   }
 
-  public SortedSet<GroupId> existing() {
-    return list(false);
-  }
-
   public SortedSet<GroupId> deleted() {
-    return list(true);
-  }
-
-  private SortedSet<GroupId> list(boolean deleted) {
     SortedSet<GroupId> groups = new TreeSet<>(isDeleted.keySet());
-    groups.removeIf(group -> isDeleted.getOrDefault(group, false) != deleted);
+    groups.removeIf(group -> !isDeleted.getOrDefault(group, false));
     return groups;
   }
 

@@ -64,10 +64,6 @@ public record Membership(
       checkSize("the group", group);
     }
 
-    public static Data ofMembers(Map<NodeId, Bytes> members) {
-      return new Data(new TreeMap<>(members), Bytes.EMPTY);
-    }
-
     private static void checkSize(Object owner, Bytes data) {
       if (data.size() > BYTES_MAX) {
         throw new IllegalArgumentException(

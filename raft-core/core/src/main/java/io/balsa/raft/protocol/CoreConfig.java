@@ -11,8 +11,4 @@ import io.balsa.raft.model.RaftConfig;
  * @param version the version of the state machine
  */
 public record CoreConfig(
-    NodeId self, GroupId group, RaftConfig settings, boolean witness, int version) {
-  public CoreConfig(NodeId self, GroupId group, RaftConfig settings) {
-    this(self, group, settings, false, 0);
-  }
-}
+    NodeId self, GroupId group, RaftConfig settings, boolean witness, int version) {}

@@ -65,9 +65,6 @@ public sealed interface Input {
    *     §6.4.1)
    */
   record ReadBarrier(long readId, boolean byLease) implements Input {
-    public ReadBarrier(long readId) {
-      this(readId, false);
-    }
 
     @Override
     public <T> T accept(Visitor<T> visitor) {

@@ -42,11 +42,6 @@ public interface Transport extends AutoCloseable {
    */
   default void setEndpoint(NodeId peer, String endpoint) {}
 
-  /** Returns the endpoint at which this host reaches a peer, for operators. By default, it is unknown. */
-  default Optional<String> endpoint(NodeId peer) {
-    return Optional.empty();
-  }
-
   /**
    * Reports that the peer is a member of one of this host's groups, so that the transport stays connected to it. Called
    * when a group is opened and when a member is added, after {@link #setEndpoint}. By default, nothing happens.

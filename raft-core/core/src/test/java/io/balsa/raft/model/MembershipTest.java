@@ -54,7 +54,8 @@ final class MembershipTest {
         MembershipChange.keepingMembers(new EntryId(1, 1), all).withData(all.data());
     assertThat(MembershipChange.decode(change.encode())).isEqualTo(change);
     Bytes large = Bytes.wrap(new byte[Membership.Data.BYTES_MAX + 1]);
-    assertThatThrownBy(() -> Membership.Data.ofMembers(Map.of(NodeId.of("a"), large)))
+    assertThatThrownBy(
+            () -> new Membership.Data(new TreeMap<>(Map.of(NodeId.of("a"), large)), Bytes.EMPTY))
         .hasMessageContaining("the data of a has 16385 bytes");
   }
 

@@ -84,7 +84,7 @@ final class CoreUnderTest {
             .commandBytesMax(1 << 16)
             .quiesceAfter(Duration.ZERO)
             .buildUnchecked();
-    return new CoreConfig(A, GroupId.DEFAULT, settings);
+    return new CoreConfig(A, GroupId.DEFAULT, settings, false, 0);
   }
 
   /** Returns entries of these terms, starting at an index. */

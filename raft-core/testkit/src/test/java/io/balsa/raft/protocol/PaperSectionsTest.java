@@ -256,7 +256,7 @@ class PaperSectionsTest {
   void readWaitsForHeartbeatResponsesOfMajority() {
     CoreUnderTest leader = leader(1);
     leader.acknowledge(B, 1);
-    assertThat(leader.step(new Input.ReadBarrier(1)))
+    assertThat(leader.step(new Input.ReadBarrier(1, false)))
         .containsExactly(
             "send b Heartbeat t2 commit=1 read=1", "send c Heartbeat t2 commit=0 read=1");
     assertThat(leader.receive(C, heartbeatResponse(2, 1))).contains("read 1 granted at 1");

@@ -175,7 +175,7 @@ class ThesisTest {
           + " until it has done so\"")
   void readWaitsUntilNoopIsCommitted() {
     CoreUnderTest leader = leader(1);
-    assertThat(leader.step(new Input.ReadBarrier(1))).isEmpty();
+    assertThat(leader.step(new Input.ReadBarrier(1, false))).isEmpty();
     assertThat(leader.acknowledge(B, 1)).contains("send b Heartbeat t2 commit=1 read=1");
   }
 
@@ -184,7 +184,7 @@ class ThesisTest {
   void readIndexIsCommitIndexAtStartOfRound() {
     CoreUnderTest leader = leader(1);
     leader.acknowledge(B, 1);
-    leader.step(new Input.ReadBarrier(1));
+    leader.step(new Input.ReadBarrier(1, false));
     leader.propose("x");
     leader.completeWrites();
     leader.acknowledge(B, 2);
@@ -198,7 +198,7 @@ class ThesisTest {
   void responseToEarlierRoundDoesNotConfirmRead() {
     CoreUnderTest leader = leader(1);
     leader.acknowledge(B, 1);
-    leader.step(new Input.ReadBarrier(1));
+    leader.step(new Input.ReadBarrier(1, false));
     assertThat(leader.receive(B, heartbeatResponse(2, 0)))
         .noneMatch(line -> line.startsWith("read"));
   }
@@ -210,7 +210,7 @@ class ThesisTest {
   void followerRequestsReadIndexFromLeader() {
     CoreUnderTest node = follower(1);
     node.receive(B, heartbeat(1, 0, 0));
-    assertThat(node.step(new Input.ReadBarrier(4)))
+    assertThat(node.step(new Input.ReadBarrier(4, false)))
         .containsExactly("send b ReadIndexRequest t1 read=4");
     assertThat(node.receive(B, new ReadIndexResponse(1, 4, 7)))
         .containsExactly("read 4 granted at 7");

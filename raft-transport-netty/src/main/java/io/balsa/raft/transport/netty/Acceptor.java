@@ -146,7 +146,6 @@ final class Acceptor {
       admitted.remove(caller, channel);
       return Optional.empty();
     }
-    peer.counters().accepted();
     peer.suggest(claimedEndpoint);
     peer.retryNow();
     return Optional.of(peer.counters());

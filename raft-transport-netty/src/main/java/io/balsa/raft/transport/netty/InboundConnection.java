@@ -311,7 +311,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
   private void onFrame(Frame frame, Admission from) throws WireFormatException {
     if (frame.type() == FrameType.MESSAGES) {
       List<GroupMessage> messages = MessageCodec.decode(frame.body());
-      from.counters.received(messages.size(), frame.sizeBytes());
+      from.counters.received(frame.sizeBytes());
       settings.deliveries().messages(from.caller.node(), messages);
     } else if (frame.type() != FrameType.PING) {
       from.requests.onRequest(frame.parse(FrameType.REQUEST, WireRequest.parser()));

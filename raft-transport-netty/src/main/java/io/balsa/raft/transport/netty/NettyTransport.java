@@ -297,14 +297,6 @@ public final class NettyTransport implements Transport {
     setPeer(peer, endpoint, addresses);
   }
 
-  /** Returns the peer's latest address. For this host, it is the address on which it listens. */
-  @Override
-  public Optional<String> endpoint(NodeId id) {
-    return id.equals(settings.config().self())
-        ? localAddress().map(Endpoint::format)
-        : Optional.ofNullable(peers.get(id)).map(Peer::endpoint);
-  }
-
   @Override
   public void retainPeer(NodeId id) {
     @Nullable Peer peer = peers.get(id);

@@ -275,7 +275,7 @@ final class PeerConnection {
             written -> {
               queue.release(batch);
               if (written.isSuccess()) {
-                counters.sent(batch.messages(), bytes);
+                counters.sent(bytes);
               } else {
                 counters.dropped(batch.messages());
               }

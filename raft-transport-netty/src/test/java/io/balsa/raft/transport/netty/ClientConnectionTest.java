@@ -54,7 +54,8 @@ final class ClientConnectionTest {
   }
 
   private CompletableFuture<Bytes> send(Transport.Dialer from, Bytes request) {
-    return from.request(host.endpoint(A).orElseThrow(), request, Duration.ofSeconds(30));
+    return from.request(
+        Endpoint.format(host.localAddress().orElseThrow()), request, Duration.ofSeconds(30));
   }
 
   private void assertUnsent(Transport.Dialer from, Bytes request, String why) {
@@ -83,7 +84,7 @@ final class ClientConnectionTest {
   void disconnectEndsTheConnection() {
     start().serveClients((client, request) -> new CompletableFuture<>());
     var response = send(dialer, HI);
-    dialer.disconnect(host.endpoint(A).orElseThrow());
+    dialer.disconnect(Endpoint.format(host.localAddress().orElseThrow()));
     assertThatThrownBy(response::join).hasMessageContaining("disconnected");
   }
 

@@ -125,7 +125,7 @@ final class NettyTransportTest {
     b.setPeer(A, a.localAddress().orElseThrow());
     await(() -> b.connectionAge(A).isPresent(), b);
 
-    b.setEndpoint(B, b.endpoint(B).orElseThrow());
+    b.setEndpoint(B, Endpoint.format(b.localAddress().orElseThrow()));
     sendUntilHeard(a, heard);
   }
 

@@ -35,8 +35,4 @@ public record RocksLogConfig(Path directory, long memtableBytes, long blockCache
   public RocksLogConfig withMemtableBytes(long value) {
     return new RocksLogConfig(directory, value, blockCacheBytes);
   }
-
-  public RocksLogConfig withBlockCacheBytes(long value) {
-    return new RocksLogConfig(directory, memtableBytes, value);
-  }
 }

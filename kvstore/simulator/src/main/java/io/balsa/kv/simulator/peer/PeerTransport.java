@@ -184,11 +184,6 @@ final class PeerTransport implements Transport, PeerPort.Connections {
   }
 
   @Override
-  public Optional<String> endpoint(NodeId peer) {
-    return Optional.ofNullable(endpoints.get(peer));
-  }
-
-  @Override
   public void retainPeer(NodeId peer) {
     link(peer).ifPresent(link -> link.setRetained(true));
   }

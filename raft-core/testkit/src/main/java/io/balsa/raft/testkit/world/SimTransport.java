@@ -86,8 +86,7 @@ public class SimTransport implements Transport {
     endpoints.put(peer, endpoint);
   }
 
-  @Override
-  public Optional<String> endpoint(NodeId peer) {
+  private Optional<String> endpoint(NodeId peer) {
     return Optional.ofNullable(endpoints.get(peer));
   }
 

@@ -45,16 +45,16 @@ final class GroupDeletionTest {
     RaftNode<Long> node = a.open(0, List.of(a.id));
     write(node);
     runtime.join(node.takeSnapshot());
-    assertThat(a.restart().host.groups()).containsExactly(GROUP);
+    assertThat(a.restart().host.deletedGroups()).isEmpty();
 
     a.host.deleteGroup(GROUP);
     assertThat(a.snapshots.latest(GROUP)).isEmpty();
-    assertThat(a.restart().host.groups()).isEmpty();
+    assertThat(a.restart().host.deletedGroups()).containsExactly(GROUP);
     assertThatThrownBy(() -> a.open(0, List.of(a.id))).hasMessageContaining("was deleted");
     assertThat(a.host.deletedGroups()).containsExactly(GROUP);
 
     a.open(0, List.of());
-    assertThat(a.restart().host.groups()).containsExactly(GROUP);
+    assertThat(a.restart().host.deletedGroups()).isEmpty();
     assertThat(a.open(0, List.of(a.id)).status().membership()).isEqualTo(Membership.NONE);
     assertThat(a.log.groups()).containsEntry(GROUP, new HardState(1, Optional.of(a.id)));
   }

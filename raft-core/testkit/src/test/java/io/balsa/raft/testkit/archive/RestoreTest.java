@@ -11,6 +11,7 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiveException;
 import io.balsa.raft.archive.ArchivedObject;
 import io.balsa.raft.archive.Archiver;
+import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.archive.LogPoint;
 import io.balsa.raft.archive.Timeline;
 import io.balsa.raft.archive.TimelineReader;
@@ -110,7 +111,7 @@ final class RestoreTest {
                     log,
                     snapshots,
                     GroupId.DEFAULT,
-                    members);
+                    last -> members);
       }
       try (RaftHost host =
           RaftHost.builder(id)
@@ -134,7 +135,7 @@ final class RestoreTest {
                           new MemoryLogStore(),
                           new MemorySnapshotStore(),
                           GroupId.DEFAULT,
-                          members))
+                          last -> members))
           .hasMessageContaining("isn't empty");
     }
   }
@@ -155,7 +156,8 @@ final class RestoreTest {
     var unused =
         archive
             .read("t1")
-            .restoreNode(machine, moment, timeline, log, snapshots, GroupId.DEFAULT, members);
+            .restoreNode(
+                machine, moment, timeline, log, snapshots, GroupId.DEFAULT, last -> members);
     RaftNode<R> node =
         RaftHost.builder(id)
             .runtime(runtime)
@@ -168,12 +170,17 @@ final class RestoreTest {
     return node;
   }
 
+  private static Archiver startArchiver(RaftNode<?> node, Archive archive, Timeline timeline) {
+    return Archiver.start(
+        node, archive, ArchiverConfig.DEFAULT, () -> Optional.of(timeline), () -> Bytes.EMPTY);
+  }
+
   /** Restores and archives a new timeline, and returns the epoch of its first command. */
   private long epochOfRestore(long index, String timeline) throws IOException {
     RaftNode<Long> node = restore(new ArchivedGroup.Hash(), LogPoint.ofIndex(index), timeline);
     var outcome = (Outcome.Committed<Long>) runtime.join(node.propose(Bytes.ofLong(1)));
     Timeline branch = Timeline.first("t1").branch(timeline, index);
-    runtime.join(Archiver.start(node, archive, branch).flush());
+    runtime.join(startArchiver(node, archive, branch).flush());
     return outcome.id().epoch();
   }
 
@@ -202,7 +209,7 @@ final class RestoreTest {
   void restoredGroupKeepsItsVersionAndOlderCodeCannotRestoreIt() throws IOException {
     RaftNode<Long> upgraded = restoreAfterWrites(new HashOfVersion2());
     runtime.join(upgraded.propose(Bytes.ofLong(1)));
-    runtime.join(Archiver.start(upgraded, archive, Timeline.first("t1").branch("t2", 1)).flush());
+    runtime.join(startArchiver(upgraded, archive, Timeline.first("t1").branch("t2", 1)).flush());
     Membership members = Membership.ofVoters(List.of(NodeId.of("a"), NodeId.of("b")));
     var log = new MemoryLogStore();
     var snapshots = new MemorySnapshotStore();
@@ -212,7 +219,13 @@ final class RestoreTest {
         .hasMessageContaining("has version 2");
     var unused =
         reader.restoreNode(
-            new HashOfVersion2(), LogPoint.LATEST, "t3", log, snapshots, GroupId.DEFAULT, members);
+            new HashOfVersion2(),
+            LogPoint.LATEST,
+            "t3",
+            log,
+            snapshots,
+            GroupId.DEFAULT,
+            last -> members);
     assertThat(log.reopen().open(GroupId.DEFAULT).base().membership().membership().version())
         .isEqualTo(2);
   }
@@ -249,7 +262,7 @@ final class RestoreTest {
     RaftSession<Long> session = runtime.join(RaftSession.open(node));
     runtime.join(session.propose(Bytes.ofLong(1)));
     Archive own = new Archive(new MapStore(), Optional.empty());
-    Archiver archiver = Archiver.start(node, own, Timeline.first("t1"));
+    Archiver archiver = startArchiver(node, own, Timeline.first("t1"));
     runtime.join(archiver.flush());
     long last = runtime.join(session.propose(Bytes.ofLong(2))); // follows the snapshot
     runtime.join(archiver.flush());
