@@ -3,6 +3,7 @@ package io.balsa.raft.transport.netty;
 import io.balsa.raft.model.NodeId;
 import io.balsa.raft.transport.netty.tls.CertificateNames;
 import java.security.cert.X509Certificate;
+import java.util.function.Function;
 
 /**
  * Decides whether a certificate belongs to a node. Without this check, each host with a certificate of a trusted CA can
@@ -18,5 +19,14 @@ public interface PeerIdentity {
   static PeerIdentity commonName() {
     return (certificate, node) ->
         CertificateNames.commonName(certificate).filter(node.value()::equals).isPresent();
+  }
+
+  /**
+   * Accepts certificates that are valid for the node's host name, according to their subject alternative names.
+   *
+   * @param hostOf returns the host name or IP address of a node, for example {@code id -> id + ".raft.example.com"}
+   */
+  static PeerIdentity hostName(Function<NodeId, String> hostOf) {
+    return (certificate, node) -> CertificateNames.isValidFor(certificate, hostOf.apply(node));
   }
 }
