@@ -86,6 +86,7 @@ final class Controller {
     List<String> voters = leader.membership().voters().stream().map(NodeId::value).toList();
     leader
         .membership()
+        .withEndpoints(server.settings().seeds)
         .endpoints()
         .forEach(
             (id, endpoint) -> change.addHostsBuilder().setName(id.value()).setEndpoint(endpoint));

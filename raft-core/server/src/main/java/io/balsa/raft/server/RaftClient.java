@@ -103,6 +103,9 @@ public final class RaftClient implements RaftService {
 
   private void discover() {
     for (String host : hosts.known()) {
+      if (hosts.isForeign(host)) {
+        dialer.disconnect(host); // Its name may have had a stale address.
+      }
       var unused = hosts.locate(host, ReplicatedLocks.GROUP);
     }
     lane.schedule(DISCOVERY_PAUSE, this::discover);

@@ -92,9 +92,9 @@ final class Replicas {
   /** Opens the metadata group. Its first voters are the founders of the cluster. */
   void openMetadata(Membership founders) {
     GroupId id = GroupId.of(Metadata.GROUP);
-    Membership first = founders.withEndpoints(server.settings().seeds);
+
     server.metadata().reset();
-    RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, first));
+    RaftNode<Boolean> node = host.createGroup(id, server.metadata(), ifFirstVoter(id, founders));
     node.onFailure(listener::onFailure);
     node.onRemoved(
         () -> log.info("{}: this host isn't a part of the cluster at present", server.name()));

@@ -10,15 +10,21 @@ import io.balsa.raft.archive.Archive;
 import io.balsa.raft.archive.ArchiverConfig;
 import io.balsa.raft.model.Bytes;
 import io.balsa.raft.model.HostIdentity;
+import io.balsa.raft.model.NodeId;
 import io.balsa.raft.model.RaftConfig;
 import io.balsa.raft.server.ClusterStatus;
 import io.balsa.raft.server.RaftAdmin;
 import io.balsa.raft.server.RaftClient;
 import io.balsa.raft.server.RaftServer;
+import io.balsa.raft.spi.Transport;
 import io.balsa.raft.testkit.archive.MapStore;
+import io.balsa.raft.testkit.contract.RecordingInbound;
 import io.balsa.raft.testkit.disk.MemoryDisk;
 import io.balsa.raft.testkit.world.Link;
 import io.balsa.raft.testkit.world.LinkSets;
+import io.balsa.raft.testkit.world.SimEndpoints;
+import io.balsa.raft.testkit.world.SimProcess;
+import io.balsa.raft.testkit.world.SimTransport;
 import io.balsa.raft.testkit.world.World;
 import java.io.IOException;
 import java.time.Duration;
@@ -170,6 +176,27 @@ final class RaftServerTest {
   }
 
   @Test
+  void firstHostForgetsWrongSeedsWithWhichItHasReceivedNothing() {
+    FIRST.forEach(servers::start);
+    servers.stallAgent("n2", World.FOREVER); // It joins, but doesn't open the metadata.
+    servers.admin().bootstrap();
+    world.sleep(World.SECOND);
+    servers.crash("n1", "n2", "n3");
+    servers.seeds = "n1=other-n1,n3=other-n3";
+    servers.start("n2");
+    servers.crash("n2");
+
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    for (String name : List.of("n1", "n3")) {
+      SimProcess stranger = world.newProcess("other-" + name);
+      new SimTransport(servers.network, stranger, NodeId.of(name)).start(new RecordingInbound());
+    }
+    FIRST.forEach(servers::start);
+
+    servers.awaitReady();
+  }
+
+  @Test
   void lostDisksAreRefilledOneAfterTheOther() {
     servers.install();
     for (String host : FIRST) {
@@ -285,6 +312,48 @@ final class RaftServerTest {
 
     assertThat(servers.admin().status().pending())
         .anyMatch(line -> line.contains("stop all of [n1, n2, n3]"));
+  }
+
+  @Test
+  void clientResolvesANameAgainThatHasLedToAnotherCluster() {
+    servers.seeds = "n4=n4";
+    bootstrapAlone("n4", "b");
+    servers.seeds = "n1=n1,n2=n2,n3=n3";
+    servers.install();
+    SimProcess process = world.newProcess("client");
+    SimEndpoints network = new SimEndpoints(servers.network, process);
+    Map<String, String> staleConnections = new HashMap<>();
+    class StickyNetwork implements Transport.Network, Transport.Dialer {
+      @Override
+      public Transport transport(NodeId self, String endpoint) {
+        return network.transport(self, endpoint);
+      }
+
+      @Override
+      public Transport.Dialer dialer() {
+        return this;
+      }
+
+      @Override
+      public CompletableFuture<Bytes> request(String host, Bytes request, Duration timeout) {
+        return network
+            .dialer()
+            .request(staleConnections.getOrDefault(host, host), request, timeout);
+      }
+
+      @Override
+      public void disconnect(String host) {
+        staleConnections.remove(host);
+      }
+    }
+    RaftClient client =
+        RaftClient.builder("n1").network(new StickyNetwork()).runtime(process).connect();
+    client.admin().awaitReady(Servers.PATIENCE);
+
+    staleConnections.put("n2", "n4");
+
+    assertThat(client.admin().status().isReady()).isFalse();
+    client.admin().awaitReady(Duration.ofSeconds(20));
   }
 
   @Test
